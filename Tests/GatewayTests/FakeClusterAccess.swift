@@ -18,6 +18,8 @@ final class FakeClusterAccess: ClusterAccess {
         var operations: [Operation] = []
         var sessions: [UInt64: SessionRegistration] = [:]
         var stub: @Sendable (Operation) -> OperationResponse? = { _ in nil }
+        /// The rows that each operation is reported to have read.
+        var rows = 0
         var onAttach: @Sendable () -> Void = {}
         var waiting: [(@Sendable (Operation) -> Bool, CheckedContinuation<Void, any Error>)] = []
     }
@@ -57,6 +59,14 @@ final class FakeClusterAccess: ClusterAccess {
         loop.execute { completion(result) }
     }
 
+    func perform(
+        _ operation: Operation, on loop: any EventLoop, meter: RowMeter?,
+        completion: @escaping @Sendable (OperationResponse) -> Void
+    ) {
+        meter?.add(state.withLockedValue { $0.rows })
+        perform(operation, on: loop, completion: completion)
+    }
+
     private static func defaultResult(_ operation: Operation, count: UInt64) -> OperationResponse {
         switch operation {
         case .conversation(_, .write(.send(let request))):
@@ -80,6 +90,7 @@ final class FakeClusterAccess: ClusterAccess {
                             user: UserID(unchecked: "bob"), deliveredAt: Timestamp(5), readAt: nil,
                             leftAt: nil)
                     ]))
+        case .message(_, .read(.conversation)): return .conversationID(ConversationID(high: 0, low: 1))
         case .user(_, .read(.openSession)):
             return .opened(SessionOpened(version: InboxVersion(1), missed: []))
         case .user(_, .read(.conversations)):

@@ -18,7 +18,8 @@ package final class GatewayServer: Sendable {
     private let rest: RestResponder
     private let group: any EventLoopGroup
     private let schedules: [ObjectIdentifier: LoopSchedule]
-    private let listener = NIOLockedValueBox<(any Channel)?>(nil)
+    private let listener = NIOLockedValueBox<LastingSocket?>(nil)
+    private let logger: Logger
 
     /// - Parameter clientURL: `advertise.client_url`, without a trailing slash.
     package init(
@@ -28,6 +29,15 @@ package final class GatewayServer: Sendable {
     ) {
         self.configuration = configuration
         self.group = group
+        let probe = GatewayProbe(metrics)
+        let inFlight = InFlightLimiter(limits: configuration.limits) { user, bytes in
+            probe.slowConsumerClosed()
+            logger.warning(
+                "closed a slow consumer, because other clients wait for limits.client_bytes_in_flight_max or the user's share",
+                metadata: Logger.Metadata(keyed: [
+                    .userID: "\(user?.text ?? "(backend)")", .bytes: "\(bytes)",
+                ]))
+        }
         services = GatewayServices(
             shared: SharedServices(
                 limits: configuration.limits, cluster: cluster, tokens: tokens,
@@ -43,9 +53,9 @@ package final class GatewayServer: Sendable {
                 strangersMax: configuration.strangersMax,
                 perAddressMax: configuration.limits.connectionsPerAddressMax,
                 trustedProxies: configuration.trustedProxies),
-            inFlight: InFlightLimiter(limits: configuration.limits), metrics: GatewayProbe(metrics),
+            inFlight: inFlight, metrics: probe,
             drain: DrainState(), media: media,
-            previews: PreviewRoutes(configuration.previews))
+            previews: PreviewRoutes(configuration.previews), isSecure: configuration.security != nil)
         rest = RestResponder(
             services: services, address: PublicAddress(clientURL: clientURL),
             branding: configuration.branding,
@@ -53,11 +63,25 @@ package final class GatewayServer: Sendable {
         var hubs: [ObjectIdentifier: LoopSchedule] = [:]
         for loop in group.makeIterator() { hubs[ObjectIdentifier(loop)] = LoopSchedule(loop: loop) }
         self.schedules = hubs
+        self.logger = logger
     }
 
     /// Starts to listen, and returns the port.
     package func start() async throws -> Int {
-        let bootstrap = ServerBootstrap(group: group)
+        let (host, port) = (configuration.host, configuration.port)
+        let channel = try await bootstrap().bind(host: host, port: port).get()
+        let socket = LastingSocket(channel) { [logger] in
+            logger.warning("\($0)", metadata: ["net.address": "\(host):\(port)"])
+        } bind: {
+            self.bootstrap().bind(to: $0)
+        }
+        listener.withLockedValue { $0 = socket }
+        return channel.localAddress?.port ?? port
+    }
+
+    private func bootstrap() -> ServerBootstrap {
+        ServerBootstrap(group: group)
+            .serverChannelInitializer(LastingSocket.pauseWhenExhausted)
             .serverChannelOption(.backlog, value: configuration.backlog)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .serverChannelOption(.maxMessagesPerRead, value: 64)
@@ -69,7 +93,7 @@ package final class GatewayServer: Sendable {
                 .recvAllocator,
                 value: AdaptiveRecvByteBufferAllocator(minimum: 512, initial: 1_024, maximum: 16_384)
             )
-            .childChannelOption(.writeBufferWaterMark, value: .init(low: 64 << 10, high: 256 << 10))
+            .childChannelOption(.writeBufferWaterMark, value: OutputBacklog.waterMark)
             .childChannelInitializer {
                 [services, rest, schedules, security = configuration.security] channel in
                 channel.eventLoop.makeCompletedFuture {
@@ -94,9 +118,6 @@ package final class GatewayServer: Sendable {
                             slot: place))
                 }
             }
-        let channel = try await bootstrap.bind(host: configuration.host, port: configuration.port).get()
-        listener.withLockedValue { $0 = channel }
-        return channel.localAddress?.port ?? configuration.port
     }
 
     /// How many connections and bytes clients use, with the limits.
@@ -163,11 +184,12 @@ package final class GatewayServer: Sendable {
 
     package func stop() async {
         services.drain.begin()
-        let channel = listener.withLockedValue { listener in
+        let socket = listener.withLockedValue { listener in
             defer { listener = nil }
             return listener
         }
-        try? await channel?.close().get()
+        socket?.close()
+        try? await socket?.channel.closeFuture.get()
         await closeAll(code: CloseCode.draining, reason: "the node stops")
         await services.accounts.stop()
     }

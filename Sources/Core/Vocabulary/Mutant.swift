@@ -120,6 +120,7 @@ public enum Mutant: String, CaseIterable, Sendable {
     case catchUpRepeats = "CATCH_UP_REPEATS"
     case cursorAhead = "CURSOR_AHEAD"
     case versionAhead = "VERSION_AHEAD"
+    case versionWaitsForAllChats = "VERSION_WAITS_FOR_ALL_CHATS"
     case requestIDReused = "REQUEST_ID_REUSED"
     // Bugs in the hosts.
     case sendsSwapped = "SENDS_SWAPPED"
@@ -141,6 +142,7 @@ public enum Mutant: String, CaseIterable, Sendable {
     case turnUnbounded = "TURN_UNBOUNDED"
     case overloadKeepsStream = "OVERLOAD_KEEPS_STREAM"
     case refusedSendOvertaken = "REFUSED_SEND_OVERTAKEN"
+    case rateLimitOvertaken = "RATE_LIMIT_OVERTAKEN"
     // Bugs in the handling of lasting faults (rules V1 to V8).
     case noHealing = "NO_HEALING"
     case linksFromGossip = "LINKS_FROM_GOSSIP"
@@ -159,6 +161,7 @@ public enum Mutant: String, CaseIterable, Sendable {
     case narrowingLeavesFiles = "NARROWING_LEAVES_FILES"
     case clockIsBelieved = "CLOCK_IS_BELIEVED"
     case earlyDatesKept = "EARLY_DATES_KEPT"
+    case expiredShown = "EXPIRED_SHOWN"
 
     #if MUTANTS
     /// The bug that is planted in this process. Only the simulator sets it, before its first run.

@@ -62,7 +62,7 @@ extension ClientSession {
         _ users: [UserID], _ result: OperationResponse, now: Tick, out: inout [SessionDirective]
     ) {
         guard case .refused(let refusal) = result else { return }
-        if Self.isTransient(refusal.code), !watched.isEmpty {
+        if refusal.code.isTemporary, !watched.isEmpty {
             presenceRetryAt = now + rules.presenceRetryMilliseconds
         }
         for place in watched.indices

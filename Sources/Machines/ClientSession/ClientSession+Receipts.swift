@@ -155,7 +155,7 @@ extension ClientSession {
         }
         let refusal = Self.refusal(result)
         if let ref { return out.append(.refuse(RefusedFrame(refusal: refusal, ref: ref))) }
-        guard let receipt, Self.isTransient(refusal.code) else { return }
+        guard let receipt, refusal.code.isTemporary else { return }
         // No error can be sent without a `ref`, so retry the receipt after a transient failure.
         unflushedReceipts.append(receipt)
         flushDue = flushDue ?? now + rules.retryMilliseconds

@@ -12,9 +12,10 @@ extension ClientSession {
         guard !isClosed else { return }
         switch what {
         case .open: opened(result, now: now, out: &out)
-        case .send(let ref, let id, let isOwn):
+        case .send(let ref, let id, let isOwn, let place):
             respondToSend(result, ref: ref, id: id, isOwn: isOwn, now: now, out: &out)
             writeCursor(now: now, out: &out)
+            keepOrder(after: result, to: id, at: place, now: now, out: &out)
             resumeReading(now: now, out: &out)
         case .history(let ref):
             respondToHistory(result, ref: ref, out: &out)
@@ -48,7 +49,7 @@ extension ClientSession {
     /// Records the device's own message, which need not be written to it and counts as acknowledged.
     private mutating func ownSend(_ sent: SendResponse, now: Tick) {
         learn(sent.messageID, seq: sent.seq, in: sent.conversation)
-        var feed = feeds[sent.conversation] ?? ConversationFeed()
+        var feed = feeds[sent.conversation] ?? ConversationFeed(bounds: rules.feedBounds)
         let acked = feed.acked
         if feed.sent(sent.seq) {
             isCursorDirty = true
@@ -81,11 +82,5 @@ extension ClientSession {
             retryAfterMilliseconds: 1_000)
     }
 
-    /// Whether the same operation may succeed later.
-    static func isTransient(_ code: RefusalCode) -> Bool {
-        switch code {
-        case .unavailable, .overloaded, .draining, .unknown, .rateLimited, .storageFull: true
-        default: false
-        }
-    }
+    
 }

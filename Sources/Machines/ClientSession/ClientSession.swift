@@ -14,7 +14,7 @@ package struct ClientSession: Sendable {
     /// The kind of a request in flight, which determines how its response is handled.
     enum Pending: Sendable {
         case open
-        case send(ref: String?, ClientMessageID, isOwn: Bool)
+        case send(ref: String?, ClientMessageID, isOwn: Bool, ClientSend.Place)
         case history(ref: String?)
         case receipt(ref: String?, Receipt?)
         case catchUp(ConversationID)
@@ -29,6 +29,8 @@ package struct ClientSession: Sendable {
         case opening
         /// The session must register again, but a registration is still in progress.
         case openingAgain
+        /// More changed rows follow. They are requested once the session has begun with those that it knows.
+        case listing
         case open
         /// The registration was refused and is tried again later.
         case retrying(at: Tick)
@@ -42,7 +44,9 @@ package struct ClientSession: Sendable {
     var feeds: [ConversationID: ConversationFeed] = [:]
     /// Maps the placement hashes of message IDs to conversations, so that a receipt by ID needs no lookup.
     var conversations: [UInt64: ConversationID] = [:]
-    var catchUpQueue: [ConversationID] = []
+    var catchUpQueue: [CatchUpStep] = []
+    /// The conversations that are queued, being read, or waiting for a retry.
+    var gaps: [ConversationID: Gap] = [:]
     var catchUpsRunning = 0
     /// Conversations to read again, and when.
     var retries: [(at: Tick, conversation: ConversationID)] = []
@@ -51,8 +55,16 @@ package struct ClientSession: Sendable {
     var wasOpened = false
     var unsynced: Set<ConversationID> = []
     var isSynced = false
+    /// Every change up to this inbox version has been written, or waits in `gaps`, `catchUpQueue` or
+    /// `heldSettings`.
     var version = InboxVersion.zero
-    /// The inbox version that the device has once it has caught up with all conversations.
+    /// The version of the cursor that opened the session.
+    let openingVersion: InboxVersion
+    /// Set while the session catches up in the order of inbox versions.
+    var start: SyncCursor.Start?
+    /// The frames that the first catch-up has written since its last cursor.
+    var framesSinceCursor = 0
+    /// The latest inbox version that was pushed. It counts once the session has all pushes.
     var nextVersion = InboxVersion.zero
     /// The inbox version up to which the device has confirmed everything.
     var confirmedVersion = InboxVersion.zero
@@ -85,9 +97,14 @@ package struct ClientSession: Sendable {
 
     var calls = SessionCalls()
 
+    var sendCount: UInt64 = 0
+    /// The conversations in which a refused send has not been repeated yet.
+    var retryQueues: [ConversationID: RetryQueue] = [:]
+    var retryQueuesDue: Tick?
+
     /// Set once the session has stopped reading in order to close.
     var pendingClose: PendingClose?
-    /// The total `Pending.weight` of the requests in flight.
+    /// The total `Pending.weight` of the requests in flight, and of the parked sends.
     var inFlight = 0
     /// Frames that arrived before the socket stopped reading.
     var held = HeldFrames()
@@ -105,6 +122,10 @@ package struct ClientSession: Sendable {
     var isForeground = true
     var sendBucket: TokenBucket
     var frameBucket: TokenBucket
+    /// The cost of the frames that have not been charged to the budget of all the user's connections yet.
+    var unsharedCost = 0
+    /// That budget is exhausted until this time.
+    var framesRefusedUntil = Tick.zero
     /// How many more refusals a client may cause before it is disconnected.
     var refusalBucket: TokenBucket
 
@@ -113,7 +134,9 @@ package struct ClientSession: Sendable {
         self.rules = rules
         openingCursor = cursor
         isResumed = cursor?.hasPosition == true
-        restoreState = cursor.map { RestoreState(restoreNumber: RestoreNumber(of: $0.version)) }
+        openingVersion = cursor?.version ?? .zero
+        start = cursor?.start
+        restoreState = cursor.map { RestoreState(restoreNumber: $0.restore) }
         lastActivityAt = now
         sendBucket = TokenBucket(burst: rules.limits.sendBurst, now: now)
         typingBucket = TokenBucket(burst: rules.typingBurst, now: now)
@@ -142,16 +165,21 @@ package struct ClientSession: Sendable {
         out.append(.write(ServerFrame.welcome(welcome)))
         for mark in openingCursor?.marks ?? [] {
             // The server does not store unacknowledged positions, so every later cursor must repeat them.
-            feeds[mark.conversation] = ConversationFeed(position: mark.position, acked: .start)
+            feeds[mark.conversation] = ConversationFeed(
+                position: mark.position, acked: .start, bounds: rules.feedBounds)
         }
-        version = openingCursor?.version ?? .zero
+        version = openingVersion
         nextVersion = version
         register(isRenewal: false, out: &out)
     }
 
     func openSession(isRenewal: Bool) -> OpenSession {
-        var cursor = isRenewal && isSynced ? cursor : openingCursor
-        if let listed { cursor = SyncCursor(version: listed, marks: cursor?.marks ?? []) }
+        var cursor = openingCursor
+        if let listed {
+            cursor = SyncCursor(version: listed, marks: cursor?.marks ?? [], start: start)
+        } else if wasOpened {
+            cursor = SyncCursor(version: version, marks: self.cursor.marks, start: start)
+        }
         return OpenSession(
             user: identity.user, device: identity.device, session: identity.session,
             cursor: cursor, isRenewal: isRenewal,
@@ -167,7 +195,7 @@ package struct ClientSession: Sendable {
     package mutating func renew(out: inout [SessionDirective]) {
         if Mutant.plants(.renewalForgotten) { return }
         switch registration {
-        case .open: register(isRenewal: true, out: &out)
+        case .open, .listing: register(isRenewal: true, out: &out)
         case .retrying: register(isRenewal: wasOpened, out: &out)
         case .opening: registration = .openingAgain
         case .none, .openingAgain, .closed: break

@@ -26,7 +26,10 @@ extension ShardHost {
         let cache = ports.cachedView(of: group, generation: hosted.generation)
         if !partitions.confirmed(token, page, from: cache, replicas.state(of: group), logs: &raft) {
             reads.deferredCount += 1
-            ports.prefetch(page, of: group, generation: hosted.generation, for: .confirmed(token))
+            ports.prefetch(
+                page, filter: partitions.expiryFilter(at: replicas.moment(in: group)), of: group,
+                generation: hosted.generation,
+                for: .confirmed(token))
         }
         return true
     }
@@ -36,6 +39,8 @@ extension ShardHost {
         _ query: HistoryQuery, group: RaftGroupID, caller: Caller, isPrefetched: Bool = false
     ) {
         applyBatchedEntries(of: [group])
+        let rows = ports.rowsRead
+        defer { reportRows(since: rows, to: caller) }
         guard let hosted = replicas[group] else {
             return partitions.respond(to: caller, with: .notLeader(hint: nil))
         }
@@ -50,7 +55,8 @@ extension ShardHost {
             return partitions.respond(to: caller, with: response)
         }
         reads.deferredCount += 1
-        ports.prefetch(page, of: group, generation: hosted.generation, for: .stale(caller, group, query))
+        ports.prefetch(
+            page, filter: filter, of: group, generation: hosted.generation, for: .stale(caller, group, query))
     }
 
     /// A read is deferred only once. If its rows have left the cache again, it waits for the disk here.
@@ -58,6 +64,8 @@ extension ShardHost {
         reads.deferredCount -= 1
         switch read {
         case .confirmed(let token):
+            let (rows, caller) = (ports.rowsRead, partitions.caller(ofRead: token))
+            defer { reportRows(since: rows, to: caller) }
             partitions.confirmed(token, isLeader: true, logs: &raft) { replicas.state(of: $0) }
         case .stale(let caller, let group, let query):
             serveStale(query, group: group, caller: caller, isPrefetched: true)
@@ -66,7 +74,7 @@ extension ShardHost {
 }
 
 extension ChatReader {
-    fileprivate func staleResponse(to query: HistoryQuery, filter: ExpiryFilter?) -> PeerResponse {
-        staleHistory(query, filter: filter).map { .result(.history($0)) } ?? .notLeader(hint: nil)
+    fileprivate func staleResponse(to query: HistoryQuery, filter: ExpiryFilter) -> PeerResponse {
+        hiding(filter).staleHistory(query).map { .result(.history($0)) } ?? .notLeader(hint: nil)
     }
 }

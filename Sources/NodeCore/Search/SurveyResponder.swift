@@ -1,7 +1,9 @@
 import Chat
+import GatewayCore
 import Model
 import NIOCore
 import NIOPosix
+import Observability
 import PeerFrames
 import RocksStorage
 import SearchIndex
@@ -19,24 +21,22 @@ package final class SurveyResponder: Sendable {
     private static let peopleMax = 1_000
     /// Work that has waited this long for a thread is dropped, because the request has timed out.
     private static let queueTimeout = TimeAmount.seconds(3)
+    /// A survey is charged by its CPU time, because much of a search is matching text and reading the index. A row
+    /// on an event loop takes about half as long, but delays other requests.
+    private static let microsecondsPerRow: UInt64 = 6
 
     private let ports: NodePorts
     private let shards: [ShardActor]
     /// `nil` without `search.enabled`.
     package let indexer: SearchIndexer?
-    private let clock: NodeClock
-    private var retentionMilliseconds: UInt64 { ports.state.deletionLimits?.retentionMilliseconds ?? 0 }
     /// Message searches can be slow, so they do not share threads with other queries.
     private let lookups = NIOThreadPool(numberOfThreads: 2)
     private let searches = NIOThreadPool(numberOfThreads: 2)
 
-    package init(
-        ports: NodePorts, shards: [ShardActor], indexer: SearchIndexer?, clock: NodeClock
-    ) {
+    package init(ports: NodePorts, shards: [ShardActor], indexer: SearchIndexer?) {
         self.ports = ports
         self.shards = shards
         self.indexer = indexer
-        self.clock = clock
         lookups.start()
         searches.start()
         indexer?.start()
@@ -54,6 +54,11 @@ package final class SurveyResponder: Sendable {
                 read, on: request.partitions, timeout: .seconds(2), loop: shards[0].loop)
         case .people(let query):
             return await read(readers(of: request.partitions), on: lookups) { Self.people(query, $0) }
+        case .matching(let query, let users):
+            let own = Dictionary(grouping: users) { PartitionID.of($0, count: ports.partitionCount) }
+            return await read(readers(of: request.partitions), on: lookups) { readers in
+                .people(readers.flatMap { $1.people(matching: query, among: own[$0] ?? []) })
+            }
         case .conversations(let user):
             return await read(readers(of: request.partitions), on: lookups) { readers in
                 let ids = readers.values.flatMap {
@@ -64,7 +69,11 @@ package final class SurveyResponder: Sendable {
             }
         case .details(let ids, let user):
             return await read(readers(of: request.partitions), on: lookups) { readers in
-                .details(self.pairing(ids, with: readers).compactMap { $1.details(of: $0, for: user) })
+                let level = self.ports.state.featureLevel
+                return .details(
+                    self.pairing(ids, with: readers).compactMap {
+                        $1.details(of: $0, for: user, featureLevel: level)
+                    })
             }
         case .messages(let search, let ids):
             return await read(confirmedReaders(of: request.partitions), on: searches) { readers in
@@ -72,9 +81,7 @@ package final class SurveyResponder: Sendable {
             }
         case .annotated(let query):
             return await read(confirmedReaders(of: request.partitions), on: searches) { readers in
-                let finder = AnnotationFinder(
-                    query, now: self.clock.timestamp(), retentionMilliseconds: self.retentionMilliseconds)
-                return .messages(finder.find(in: Array(readers.values)))
+                .messages(AnnotationFinder(query).find(in: Array(readers.values)))
             }
         case .candidates(let query):
             let count = ports.partitionCount
@@ -93,8 +100,11 @@ package final class SurveyResponder: Sendable {
     ) async -> SurveyResponse {
         if readers.isEmpty { return SurveyResponse() }
         let deadline = NIODeadline.now() + Self.queueTimeout
+        let meter = RowMeter.ofSurvey
         let response = try? await pool.runIfActive {
             guard NIODeadline.now() < deadline else { return SurveyResponse() }
+            let start = threadCPUMicroseconds()
+            defer { meter?.add(Int((threadCPUMicroseconds() - start) / Self.microsecondsPerRow)) }
             return SurveyResponse(partitions: Array(readers.keys), findings: [body(readers)])
         }
         return response ?? SurveyResponse()
@@ -124,10 +134,8 @@ package final class SurveyResponder: Sendable {
     private func find(_ search: MessageSearch, in conversations: [(ConversationID, ShardActor.Reader)])
         -> SearchHits
     {
-        let now = clock.timestamp()
         func find(_ index: (any MessageIndex)?) -> SearchHits {
-            MessageFinder(search, index: index, now: now, retentionMilliseconds: retentionMilliseconds)
-                .find(in: conversations)
+            MessageFinder(search, index: index).find(in: conversations)
         }
         return indexer?.folder.read(find) ?? find(nil)
     }
@@ -177,7 +185,8 @@ extension ShardActor {
             else {
                 return nil
             }
-            return (wanted.partition, host.replicas.reader(group))
+            let filter = host.partitions.expiryFilter(at: host.replicas.moment(in: group))
+            return (wanted.partition, detachedReader(of: group, generation: hosted.generation).hiding(filter))
         }
     }
 }

@@ -67,6 +67,7 @@ package final class NodeShardPorts: ShardPorts {
     private let shardCount: Int
     private let reading = DispatchQueue(label: "martlet.snapshots.read")
     private let report: SnapshotReport
+    private let tally = ReadTally()
     /// Lazy, because the mailboxes are created after the shards.
     private(set) lazy var mailbox = node.shards[index]
 
@@ -91,18 +92,23 @@ package final class NodeShardPorts: ShardPorts {
     // MARK: The state store
 
     package func view(of group: RaftGroupID, generation: UInt32) -> RocksStateView {
-        store.view(group: group, generation: generation)
+        store.view(group: group, generation: generation, tally: tally)
     }
+
+    package var rowsRead: Int { tally.rows }
 
     package func cachedView(of group: RaftGroupID, generation: UInt32) -> RocksCachedView {
         RocksCachedView(view(of: group, generation: generation))
     }
 
-    package func prefetch(_ page: PageRead, of group: RaftGroupID, generation: UInt32, for read: DeferredRead)
-    {
+    package func prefetch(
+        _ page: PageRead, filter: ExpiryFilter, of group: RaftGroupID, generation: UInt32,
+        for read: DeferredRead
+    ) {
         parts.storage.prefetchPool.submit { [store, mailbox] state in
             guard case .active = state else { return }
-            page.prefetch(from: RocksFrozenView(store: store, group: group, generation: generation))
+            page.prefetch(
+                from: RocksFrozenView(store: store, group: group, generation: generation), filter: filter)
             mailbox.post(.work(.prefetched(read)))
         }
     }

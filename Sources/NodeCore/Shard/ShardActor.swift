@@ -8,7 +8,7 @@ import Vocabulary
 
 /// Runs the `ShardHost` of one event loop: gives it the time, its inputs and its turns. Executor: the loop.
 package actor ShardActor {
-    typealias Reader = ChatReader<RocksStateStore.View>
+    typealias Reader = ChatReader<UnexpiredView<RocksStateStore.View>>
 
     /// The loop reads its sockets only when no task is due, so the next task must be scheduled with a delay.
     private static let socketPollDelay = TimeAmount.microseconds(50)
@@ -38,6 +38,11 @@ package actor ShardActor {
         host = ShardHost(
             settings, ports: ports, home: ActorHome(loop: parts.loop), seed: .random(in: .min ... .max),
             now: clock.tick())
+    }
+
+    /// A reader for another thread. Its rows are not charged to the requests that this shard serves meanwhile.
+    func detachedReader(of group: RaftGroupID, generation: UInt32) -> Reader {
+        ChatReader(ports.store.view(group: group, generation: generation))
     }
 
     package func start() {

@@ -631,6 +631,14 @@ export namespace API {
     report_id: ID;
   };
 
+  export type AcknowledgeMessageQuery = {
+    /**
+     * The device that has stored these messages, and need not get them again. By default, the token's
+     * device.
+     */
+    device?: DeviceID;
+  };
+
   export type AcknowledgeMessageRequest = {
     status: "delivered" | "read";
     timestamp?: Time;
@@ -1853,6 +1861,7 @@ export namespace API {
      * backward.
      */
     "POST /v1/messages/{id}/status": {
+      query: AcknowledgeMessageQuery;
       request: AcknowledgeMessageRequest;
       response: AcknowledgeMessageResponse;
     };
@@ -2622,6 +2631,8 @@ export namespace API {
     media?: ID[];
     expires_in_ms?: number;
     forwarded?: boolean;
+    /** An earlier send to this conversation has no final response yet, and this one must not overtake it. */
+    follows?: boolean;
     extras?: Extras;
     recipient_devices?: string[];
     sender_id?: UserID;

@@ -18,8 +18,8 @@ struct SimulatedSend {
     var writtenAt: UInt64 = 0
     /// When the second-to-last attempt was written to the socket.
     var earlierWrittenAt: UInt64?
-    /// Whether the send must be stored in the order in which it was sent (G5). True if its only refusals were
-    /// `overloaded`, and each retry came in time.
+    /// Whether the send must be stored in the order in which it was sent (G5). Without `follows`, that is
+    /// true only if its only refusals were `overloaded`, and each retry came in time.
     var keepsPlace = true
     /// The earliest time for the next attempt.
     var retryAt: UInt64?
@@ -68,6 +68,7 @@ struct DeviceConnection {
     var isCut = false
     var lastUp: UInt64 = 0
     var lastDown: UInt64 = 0
+    var transport = DeviceTransport.webSocket
 }
 
 /// One device's connection and pending requests.
@@ -116,6 +117,8 @@ struct SimulatedDevice {
     var account = SimulatedAccount()
     var voice = SimulatedCalls()
     var isGone = false
+    /// Set while the device catches up by long polling or with event streams.
+    var fallback: FallbackCatchUp?
 
     var isIdle: Bool { sends.isEmpty && calls.isEmpty && receipts.isEmpty }
 
@@ -171,6 +174,8 @@ struct ChatPlan {
     /// The retention of the operator's group in milliseconds, at most `retention`; zero uses the cluster's.
     var groupRetention: UInt64 = 0
     var hasRetention: Bool { retention > 0 || groupRetention > 0 }
+    /// Every third message disappears after a few seconds.
+    var hasTimers = false
     /// One user erases their account.
     var erasesAccounts = false
     /// The erased user's imported messages stay in their groups.
@@ -195,6 +200,10 @@ struct ChatPlan {
     var directMax = 100
     var missedRowsMax = 4
     var sizes = Sizes.usual
+    /// Randomness for catching up without a WebSocket; `nil` in runs that use only those.
+    var fallbacks: SeededGenerator?
+    /// `nil` in runs with the usual rate limits, which devices do not reach.
+    var rates: SendRates?
 
     var limits: Limits {
         var limits = Limits()
@@ -204,6 +213,7 @@ struct ChatPlan {
         limits.retentionMilliseconds = retention
         limits.botTurnsMax = BotLedger.turnsMax
         limits.sizes = sizes
+        rates?.apply(to: &limits)
         return limits
     }
 

@@ -17,6 +17,8 @@ extension Simulation {
             note("device \(number) is closed with \(code)")
             chat.connections[id]?.isCut = true
             deviceLost(id)
+        case .text(let text) where connection.transport != .webSocket:
+            receiveWithoutSocket(text, device: number, on: id)
         case .text(let text):
             guard case .object(let object)? = try? JSONReader.parse(text),
                 case .string(let type)? = object["type"]
@@ -26,8 +28,13 @@ extension Simulation {
         }
     }
 
-    private func read(_ object: JSONObject, type: String, _ number: Int, on id: UInt64) {
+    func read(_ object: JSONObject, type: String, _ number: Int, on id: UInt64) {
         let viewer = chat.devices[number].viewer
+        if type == "annotation" || type == "update" && object.text("change") != "deleted",
+            let conversation = object.conversation, let seq = object.number("seq")
+        {
+            chat.checker.checkNotExpired(Seq(seq), of: conversation, on: id)
+        }
         switch type {
         case "welcome": chat.devices[number].isWelcome = true
         case "message", "group":
@@ -69,7 +76,7 @@ extension Simulation {
             chat.isWarm = chat.isWarm || chat.devices.allSatisfy { $0.wasSynced || $0.viewer.isLate }
         case "sent": sent(object, number, on: id)
         case "error": refused(object, number)
-        case "history": history(object, number)
+        case "history": history(object, number, on: id)
         case "ok":
             guard let ref = object.text("ref"),
                 let receipt = chat.devices[number].receipts.removeValue(forKey: ref)
@@ -95,9 +102,10 @@ extension Simulation {
         chat.checker.acknowledged(
             send, by: chat.devices[number].viewer, seq: Seq(seq), in: conversation)
         chat.checker.noteSent(send, seq: seq, by: chat.devices[number].viewer)
-        guard send.connection == id, send.keepsPlace, isRepeatedInTime(send),
-            send.attempts == 1 || chat.devices[number].gaveUpOn != id
-        else { return }
+        let keepsPlace =
+            send.keepsPlace && isRepeatedInTime(send)
+            && (send.attempts == 1 || chat.devices[number].gaveUpOn != id)
+        guard send.connection == id, keepsPlace || usesFollows(number) else { return }
         chat.devices[number].stored.append((send.id, send.recipient))
         if chat.devices[number].stored.count > 8 { chat.devices[number].stored.removeFirst() }
         let user = chat.devices[number].viewer.user
@@ -151,6 +159,7 @@ extension Simulation {
                 chat.checker.refused(send, code, user: chat.devices[number].viewer.user)
             }
             if code == "overloaded" { count(.overloadRefusals) }
+            if code == "rate_limited" { count(.rateRefusals) }
             if code != "overloaded" || !isRepeatedInTime(send) {
                 chat.devices[number].sends[place].keepsPlace = false
             }
@@ -163,7 +172,7 @@ extension Simulation {
         }
     }
 
-    private func history(_ object: JSONObject, _ number: Int) {
+    private func history(_ object: JSONObject, _ number: Int, on id: UInt64) {
         guard let ref = object.text("ref"),
             let asked = chat.devices[number].histories.removeValue(forKey: ref),
             case .array(let values)? = object["messages"]
@@ -178,7 +187,7 @@ extension Simulation {
         }
         chat.checker.page(
             messages, of: asked.conversation, newest: asked.before == nil, floor: asked.floor,
-            deletions: asked.deletions, to: chat.devices[number].viewer)
+            deletions: asked.deletions, to: chat.devices[number].viewer, on: id)
         if object.text("next_cursor") == nil, let last = messages.last {
             chat.checker.lastPage(
                 endsAt: last.seq, of: asked.conversation, for: chat.devices[number].viewer.user)

@@ -98,6 +98,11 @@ class User:
     async def history(self, conversation, node=1):
         return await self.cluster.history(node, conversation, self.id)
 
+    async def is_erased(self, conversation, node=1):
+        """Whether retention has erased every message. History hides them sooner."""
+        page = await self.ok("GET", f"/conversations/{conversation}/messages?limit=1", node=node)
+        return page.get("gone_up_to_seq") == page["newest_seq"]
+
     async def listed(self, *fields, node=1):
         """These fields of each row in the conversation list."""
         rows = (await self.ok("GET", "/conversations", node=node))["conversations"]
@@ -110,6 +115,19 @@ async def new_users(cluster, *names):
     for user in users:
         await user.ok("PUT", f"/users/{user.id}")
     return users
+
+
+async def store_postponed_writes(cluster):
+    """Returns once the node has stored all inbox rows, and the positions of the devices that have disconnected.
+
+    The cluster must have one partition.
+    """
+    # A new conversation makes all inbox rows due.
+    sender, recipient = await new_users(cluster, "sender", "recipient")
+    await sender.send(recipient, "hello")
+    await eventually("the new conversation is listed", lambda: recipient.listed("last_seq"), [(1,)])
+    # Due writes join the next log entry, or the one after it if their previous batch is still in flight.
+    await new_users(cluster, "first", "second")
 
 
 async def user_leader(cluster, user_id):

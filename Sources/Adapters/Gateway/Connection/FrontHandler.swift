@@ -46,6 +46,8 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
 
     var state = State.idle
     var intake: IncomingRequest?
+    /// Set from the end of a request until its response is ready.
+    private var bill: ResponseBill?
     /// Body parts that arrived while the token was being verified.
     private var earlyParts: [HTTPServerRequestPart] = []
     var isReadHeld = false
@@ -140,6 +142,8 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
             isReadHeld = true
         } else if case .media(let body)? = intake?.purpose, body.isFull {
             isReadHeld = true
+        } else if intake?.isAwaitingRoom == true {
+            isReadHeld = true
         } else if !hasInvalidHTTP {
             context.read()
         }
@@ -175,8 +179,11 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
         var intake = IncomingRequest(head: head, target: target, began: GatewayClock.tick)
         if slot.isProxy, !services.connectionLimiter.reassign(slot, forwardedFor: head.forwardedFor) {
             services.metrics.connectionRejected(.address)
-            return refuse(
-                Refusal(.overloaded, "too many connections", retryAfterMilliseconds: 1_000), context: context)
+            let refusal = Refusal(.overloaded, "too many connections", retryAfterMilliseconds: 1_000)
+            state = .responding
+            return writeResponse(
+                SessionRequest(head)?.response(refusing: refusal) ?? .refusal(refusal), staysOpen: false,
+                isEarly: true, context: context)
         }
         if head.contentLength ?? 0 > Self.discardMax, MediaRoute(head) == nil {
             return refuse(
@@ -188,7 +195,7 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
         }
         switch rest.classify(head, target: target) {
         case .response(let response): intake.purpose = .decided(response)
-        case .caller(let caller): authenticate(caller, for: &intake)
+        case .caller(let caller): authenticate(caller, for: &intake, on: context.channel)
         case .token(let token): verify(token, context: context)
         case .anonymous: intake.purpose = .anonymous
         }
@@ -241,7 +248,7 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
         guard case .verifyingToken = state, var intake = intake.take() else { return }
         state = .receiving
         switch result {
-        case .success(let caller): authenticate(caller, for: &intake)
+        case .success(let caller): authenticate(caller, for: &intake, on: context.channel)
         case .failure(let refusal): intake.purpose = .decided(.refusal(refusal))
         }
         proceed(with: intake, context: context)
@@ -254,11 +261,12 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
         }
     }
 
-    private func authenticate(_ caller: Caller, for intake: inout IncomingRequest) {
+    private func authenticate(_ caller: Caller, for intake: inout IncomingRequest, on channel: any Channel) {
         isAuthenticated = true
         do throws(Refusal) {
-            intake.purpose = .caller(
-                caller, try services.inFlight.begin(caller.user, isServer: caller.isServer))
+            let claim = try services.inFlight.begin(
+                caller.user, isServer: caller.isServer, remedy: .close(channel))
+            intake.purpose = .caller(caller, claim)
         } catch {
             intake.purpose = .decided(.refusal(error))
         }
@@ -271,8 +279,10 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
             return
         }
         guard case .receiving = state else { return }
+        let old = intake?.bytes ?? 0
         intake?.receive(part, limits: services.limits)
         if case .media? = intake?.purpose { return }
+        chargeBody(after: old, context: context)
         if intake?.bytes ?? 0 > Self.discardMax, let max = intake?.bodyBytesMax(services.limits) {
             refuse(IncomingRequest.tooLarge(max: max), context: context)
         }
@@ -282,6 +292,7 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
         if case .lingering = state { return context.close(promise: nil) }
         guard case .receiving = state, let intake = intake.take() else { return }
         state = .responding
+        bill = ResponseBill(intake, address: clientAddress(of: intake, context: context))
         let staysOpen = intake.staysOpen
         switch intake.purpose {
         case .session(let request): open(request, staysOpen: staysOpen, context: context)
@@ -313,8 +324,18 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
         let staysOpen = intake.staysOpen
         let bound = NIOLoopBound((self, context), eventLoop: loop)
         let pause = isAuthenticated ? Duration.zero : Self.refusalPause
-        Task { [rest] in
-            let response = await makeResponse(rest, request)
+        let isReserved = intake.bytes > InFlightLimiter.freeBytes && !intake.isAwaitingRoom
+        // The body is complete, so the client is no longer to blame for the time that its bytes are kept.
+        if isReserved { claim?.reserve(0) }
+        Task { [rest, sizes = services.limits.sizes] in
+            let response: GatewayResponse
+            if let claim, !isReserved {
+                response = await claim.response(to: request.head, sizes: sizes) {
+                    await makeResponse(rest, request)
+                }
+            } else {
+                response = await makeResponse(rest, request)
+            }
             // Slows down a flood of guesses, which would otherwise take CPU time from other clients.
             if response.status == 429 { try? await Task.sleep(for: pause) }
             loop.execute {
@@ -349,13 +370,17 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
         context: ChannelHandlerContext
     ) {
         guard case .responding = state, context.channel.isActive else { return }
+        if let pause = bill.take()?.charge(for: response, services: services.shared), pause > 0 {
+            // The claim is dropped, because such a response is short or shared by all connections.
+            schedule.loop.assumeIsolated().scheduleTask(in: .milliseconds(Int64(pause))) { [self] in
+                writeResponse(response, staysOpen: staysOpen, isEarly: isEarly, context: context)
+            }
+            return
+        }
         var response = response
         if isHead { response.omitBody() }
         // A streamed body has only one piece in memory at a time.
         let bytes = response.source == nil ? response.body.readableBytes : MediaDownload.pieceBytes
-        if bytes > InFlightLimiter.freeBytes, let refusal = claim?.reserve(bytes) {
-            response = .refusal(refusal)
-        }
         if let code = response.refusalCode { services.metrics.refused(code) }
         var headers = HTTPHeaders(response.headers)
         // Lets clients distinguish this cluster's responses from those of a proxy or another cluster.
@@ -376,13 +401,13 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
         context.write(
             wrapOutboundOut(.head(.init(version: .http1_1, status: status, headers: headers))), promise: nil)
         if let source = response.source {
-            return streamBody(source, staysOpen: staysOpen, claim: claim, context: context)
+            return streamBody(
+                source, bytes: response.bytesLeftOut, staysOpen: staysOpen, claim: claim, context: context)
         }
-        let written = context.eventLoop.makePromise(of: Void.self)
-        context.writeAndFlush(wrapOutboundOut(.body(.byteBuffer(response.body))), promise: written)
+        let written = writeBody(response.body, claim: claim, context: context)
         // The next request waits until this response is written. Otherwise a client that pipelines requests
         // and never reads would fill this node's memory with responses.
-        written.futureResult.assumeIsolated().whenComplete { [self] _ in
+        written.assumeIsolated().whenComplete { [self] _ in
             withExtendedLifetime(claim) {}
             responseWritten(staysOpen: staysOpen, isEarly: isEarly, context: context)
         }

@@ -80,13 +80,13 @@ struct UpgradeGate: Sendable {
                 boundSince: caller.device == nil ? nil : caller.issued,
                 wantsDeviceEvents: request.wantsDeviceEvents)
             cursor = try request.cursor()
-            wait = try request.waitMilliseconds()
-            if !caller.isServer,
-                let refusal = services.shared.buckets.refusalOfSession(
-                    identity.user, device: identity.device, now: GatewayClock.tick)
-            {
-                throw refusal
+            // Another node may have learned of the level first. Until this one has, a peer may be too old.
+            if cursor?.start != nil, services.cluster.featureLevel < FeatureLevel.boundedWork {
+                throw Refusal(
+                    .unavailable, "this node does not support the cursor yet; try again",
+                    retryAfterMilliseconds: 1_000)
             }
+            wait = try request.waitMilliseconds()
         } catch {
             return completion(.failure(error))
         }
@@ -96,6 +96,13 @@ struct UpgradeGate: Sendable {
             case .success(let headers):
                 ensure(caller) { refusal in
                     if let refusal { return completion(.failure(refusal)) }
+                    // This comes last, so that a token that was signed out cannot spend its user's budget.
+                    if !caller.isServer,
+                        let refusal = services.shared.buckets.refusalOfSession(
+                            identity, now: GatewayClock.tick)
+                    {
+                        return completion(.failure(refusal))
+                    }
                     let admission = Admission(
                         identity: identity, signer: caller.signer, cursor: cursor, responseHeaders: headers,
                         waitMilliseconds: wait,

@@ -23,8 +23,13 @@ package protocol ClusterAccess: AnyObject, Sendable {
     /// The most conservative deletion limits of all nodes, used in place of this node's own (rule Y3).
     var deletionLimits: DeletionLimits? { get }
 
+    
+
     /// Whether every partition that this node leads is ready. Until then, clients get 503 `unavailable`.
     var isReady: Bool { get }
+
+    /// The cluster's feature level, as far as this node knows it.
+    var featureLevel: UInt32 { get }
 
     /// True while the node goes out of service. New upgrades then get 503 `draining`.
     var isDraining: Bool { get }
@@ -53,8 +58,13 @@ package protocol ClusterAccess: AnyObject, Sendable {
         _ operation: Operation, on loop: any EventLoop,
         completion: @escaping @Sendable (OperationResponse) -> Void)
 
+    /// Also adds the rows that the leader reports to `meter`, before it calls `completion`.
+    func perform(
+        _ operation: Operation, on loop: any EventLoop, meter: RowMeter?,
+        completion: @escaping @Sendable (OperationResponse) -> Void)
+
     /// Queries many partitions with one request per node. A partition that still has no leader after the
-    /// timeout is reported as missing.
+    /// timeout is reported as missing. Adds the work to `RowMeter.ofSurvey`.
     func survey(
         _ query: SurveyQuery, timeoutMilliseconds: UInt64, on loop: any EventLoop
     ) async
@@ -73,6 +83,7 @@ package protocol ClusterAccess: AnyObject, Sendable {
 }
 
 extension ClusterAccess {
+    package var featureLevel: UInt32 { FeatureLevel.supported }
 
     package var clusterName: String? { nil }
 
@@ -82,13 +93,18 @@ extension ClusterAccess {
         accountKeys.map { AccountTokens(keys: $0, cluster: clusterID) }
     }
     package var deletionLimits: DeletionLimits? { nil }
+    
 
-    package func request<Response>(_ request: ClusterRequest<Response>, on loop: any EventLoop)
-        async throws(Refusal)
-        -> Response
-    {
+    package func perform(
+        _ operation: Operation, on loop: any EventLoop, meter: RowMeter?,
+        completion: @escaping @Sendable (OperationResponse) -> Void
+    ) { perform(operation, on: loop, completion: completion) }
+
+    package func request<Response>(
+        _ request: ClusterRequest<Response>, on loop: any EventLoop, meter: RowMeter? = nil
+    ) async throws(Refusal) -> Response {
         let result = await withCheckedContinuation { continuation in
-            perform(request.operation, on: loop) { continuation.resume(returning: $0) }
+            perform(request.operation, on: loop, meter: meter) { continuation.resume(returning: $0) }
         }
         return try request.response(from: result)
     }

@@ -16,7 +16,8 @@ package enum SurveyQuery: Hashable, Sendable {
     /// `annotated`.
     case candidates(PeopleQuery)
     case positions(AnnotationQuery)
-
+    /// Those of the candidates that `people` may return. Needs `FeatureLevel.boundedWork`.
+    case matching(PeopleQuery, among: [UserID])
 }
 
 /// One node's results from some of its partitions.
@@ -100,6 +101,7 @@ extension SurveyQuery: BinaryCodable {
         case .annotated(let query): writer.write(tag: 200, query)
         case .candidates(let query): writer.write(tag: 240, query)
         case .positions(let query): writer.write(tag: 241, query)
+        case .matching(let query, let users): writer.write(tag: 250, query, users)
         }
     }
 
@@ -117,6 +119,7 @@ extension SurveyQuery: BinaryCodable {
         case 200: self = try .annotated(reader.read())
         case 240: self = try .candidates(reader.read())
         case 241: self = try .positions(reader.read())
+        case 250: self = try .matching(reader.read(), among: reader.read())
         case let tag: throw .unknown(field: "survey question", value: UInt64(tag))
         }
     }
@@ -128,6 +131,8 @@ extension SurveyFinding: BinaryCodable {
         case .result(let partition, let result): writer.write(tag: 0, partition, result)
         case .people(let people): writer.write(tag: 1, people)
         case .conversations(let conversations, let hasMore): writer.write(tag: 2, conversations, hasMore)
+        case .details(let details) where details.contains { $0.expired != .init() }:
+            writer.write(tag: 5, details, details.map(\.expired))
         case .details(let details): writer.write(tag: 3, details)
         case .messages(let hits): writer.write(tag: 4, hits)
         case .candidates(let lists): writer.write(tag: 240, lists)
@@ -142,6 +147,11 @@ extension SurveyFinding: BinaryCodable {
         case 2: self = try .conversations(reader.read(), hasMore: reader.read())
         case 3: self = try .details(reader.read())
         case 4: self = try .messages(reader.read())
+        case 5:
+            var details: [ConversationDetails] = try reader.read()
+            let expired: [ConversationDetails.Expired] = try reader.read()
+            for (index, each) in zip(details.indices, expired) { details[index].expired = each }
+            self = .details(details)
         case 240: self = try .candidates(reader.read())
         case 241: self = try .positions(reader.read(), hasMore: reader.read())
         case let tag: throw .unknown(field: "survey finding", value: UInt64(tag))

@@ -68,6 +68,7 @@ package struct NodeHost: Sendable {
     var scatterGathers: [UInt64: ScatterGather] = [:]
     var lastScatterGatherID: UInt64 = 0
     var sessions = AttachedSessions()
+    let sessionsPerTurnMax: Int
     var watches = PresenceWatches()
     var out: [NodeDirective] = []
 
@@ -78,6 +79,7 @@ package struct NodeHost: Sendable {
         self.index = UInt64(index)
         self.bootEpoch = bootEpoch
         renewalMilliseconds = limits.leaseRenewalMilliseconds
+        sessionsPerTurnMax = limits.sizes.sessionsPerTurn
         router = OperationRouter(limits: limits, bootEpoch: bootEpoch)
     }
 
@@ -104,6 +106,7 @@ package struct NodeHost: Sendable {
     ) {
         switch operation {
         case .conversation(_, .write(.send(let request))):
+            router.brokenPipelines.started(operation)
             acceptSend(request, operationID: operationID, now: now, view: view)
         case .conversation(_, .write(.group(let request))):
             changeGroup(request, operationID: operationID, now: now, view: view)
@@ -166,16 +169,14 @@ package struct NodeHost: Sendable {
         _ request: SendRequest, operationID: UInt64, with result: OperationResponse, now: Tick
     ) {
         out.append(.complete(operationID, result))
-        guard case .refused(let refusal) = result, refusal.code == .overloaded, request.pipeline != nil else {
-            return
-        }
-        // Earlier sends may still wait for their recipient's lookup. They stay ahead in the retry order.
-        var earlier: [SendRequest] = []
-        if case .user(let user) = request.recipient { earlier = recipients[user]?.sends.map(\.request) ?? [] }
-        for other in earlier + [request] where other.pipeline == request.pipeline {
-            if let send = RefusedSends.Send(.send(other)) {
-                router.refusedSends.refusedBeforeAdmission(send, now: now)
-            }
+        guard case .refused(let refusal) = result else { return }
+        router.brokenPipelines.refused(.send(request), with: refusal, now: now)
+    }
+
+    private mutating func expireBrokenPipelines(now: Tick) {
+        router.brokenPipelines.expire(now: now) { [waitingForFiles, recipients] recipient in
+            if case .user(let user) = recipient, recipients[user] != nil { return true }
+            return waitingForFiles[recipient] != nil
         }
     }
 
@@ -258,10 +259,23 @@ package struct NodeHost: Sendable {
 
     // MARK: Responses and cluster events
 
+    /// The ID of the caller's operation that an attempt belongs to, directly or as one of its steps.
+    package func operationID(ofAttempt request: UInt64) -> UInt64 {
+        let id = OperationRouter.operationID(ofAttempt: request)
+        return switch steps[id] {
+        case .complete(let original)?, .privacyLookup(_, _, let original)?, .groupChanged(_, let original)?,
+            .invite(_, let original)?:
+            original
+        case .scatterPart(let number, _)?: scatterGathers[number]?.operationID ?? id
+        default: id
+        }
+    }
+
     /// Handles a node's response to one attempt of an operation.
     package mutating func handleResponse(
         to request: UInt64, _ response: PeerResponse, from node: NodeID, now: Tick, view: some HostView
     ) {
+        if case .rowsRead = response { return }
         if !localReads.isEmpty, let query = localReads.removeValue(forKey: request) {
             if case .result(let result) = response { return out.append(.complete(request, result)) }
             // The local replica is behind, so the read goes to the leader. It gets a new ID because later
@@ -292,7 +306,8 @@ package struct NodeHost: Sendable {
 
     /// Runs timeouts and renewals. Call it every 50 ms, or every second while the host is idle.
     package mutating func tick(now: Tick, view: some HostView) {
-        if router.needsTicks { withRouter(now: now, view: view) { $0.tick(now: now, view: view, out: &$1) } }
+        if !router.isIdle { withRouter(now: now, view: view) { $0.tick(now: now, view: view, out: &$1) } }
+        if !router.brokenPipelines.isEmpty { expireBrokenPipelines(now: now) }
         expireRecipientLookups(now: now, view: view)
         expireScatterGathers(now: now, view: view)
         tickSessions(now: now, view: view)

@@ -40,6 +40,7 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
     /// Scheduled polls. An entry is ignored unless the partition's `nextPoll` is due as well.
     var polls = DueQueue<RaftGroupID>()
     var leases = LeaseTable()
+    var agingAllowance = AgingAllowance()
     var out = PartitionDirectives()
     /// Refuses new messages while this node's disk is nearly full.
     package var isDiskLow = false
@@ -72,7 +73,7 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
         pollSoon(group, now: now)
     }
 
-    package func expiryFilter(at now: Moment) -> ExpiryFilter? {
+    package func expiryFilter(at now: Moment) -> ExpiryFilter {
         ExpiryFilter(now, retentionMilliseconds: limits.retentionMilliseconds)
     }
 
@@ -135,12 +136,24 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
             reads[lastRead] = WaitingRead(group: group, caller: caller, operation: operation)
             return
         }
-        if isDiskLow, case .conversation(_, .write(.send(let request))) = operation,
-            !state.reader.hasStored(request)
-        {
-            return respond(to: caller, with: .result(.refused(Self.diskLow)))
+        guard case .conversation(let id, .write(.send(let request))) = operation else {
+            return execute(operation, group: group, caller: caller, state: state, logs: &logs)
         }
-        execute(operation, group: group, caller: caller, state: state, logs: &logs)
+        let origin = source(of: caller, group: group)
+        let overtaking = gate.refusal(
+            of: request, in: id, from: origin, followsAnother: OperationRouter.followsAnother(caller.request))
+        let responseCount = out.responses.count
+        if let refusal = isDiskLow ? Self.diskLow : overtaking, !state.reader.hasStored(request) {
+            respond(to: caller, with: .result(.refused(refusal)))
+        } else {
+            execute(operation, group: group, caller: caller, state: state, logs: &logs)
+        }
+        // A send gets a temporary refusal at once, or never.
+        if out.responses.count > responseCount, case .result(.refused(let refusal))? = out.responses.last?.1,
+            refusal.code.isTemporary
+        {
+            gate.refused(request, in: id, from: origin, with: refusal)
+        }
     }
 
     /// Completes a read that waited for `PartitionLogs.confirm`. If `isLeader`, the state must include
@@ -154,6 +167,13 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
         }
         execute(
             read.operation, group: read.group, caller: read.caller, state: states(read.group), logs: &logs)
+    }
+
+    package func caller(ofRead read: UInt64) -> Caller? { reads[read]?.caller }
+
+    /// Tells a caller how many rows its request has read. That must arrive before the response.
+    package mutating func report(rows: Int, to caller: Caller) {
+        out.responses.insert((caller, .rowsRead(UInt32(clamping: rows))), at: 0)
     }
 
     /// The page that a waiting read requests; `nil` for other reads.
@@ -276,9 +296,18 @@ package struct PartitionHost<Home: MachineHome>: Sendable {
             switch directive {
             case .propose(let command, let tokens):
                 propose(command, for: tokens, group: group, now: now, logs: &logs)
+            case .respond(let token, .opened(var opened)):
+                let filter = expiryFilter(at: now)
+                for index in opened.settings.indices { filter.hidePreview(ofPushed: &opened.settings[index]) }
+                respond(toToken: token, with: .opened(opened), group: group)
             case .respond(let token, let result): respond(toToken: token, with: result, group: group)
             case .share(let token, let earlier): ledPartitions[group]?.value.share(token, with: earlier)
-            case .push(let node, let push): out.pushes.add(push, for: node)
+            case .push(let node, var push):
+                if case .settings(var row) = push.event {
+                    expiryFilter(at: now).hidePreview(ofPushed: &row)
+                    push.event = .settings(row)
+                }
+                out.pushes.add(push, for: node)
             case .acknowledge(let ack): out.acks.append((self.group(of: ack.conversation), ack))
             case .queryMembers(let query): out.queries.append((self.group(of: query.conversation), query))
             case .typing(let items): out.typing += items

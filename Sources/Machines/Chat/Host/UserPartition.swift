@@ -10,6 +10,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
     var users: [UserID: Home.User] = [:]
     var rounds: UserRounds
     var inbox: InboxMerger
+    var delayedOpens: [DelayedOpen] = []
     var leased = LeasedSets()
     var acks = AckMerger()
     var attendance: AttendanceMachine
@@ -64,7 +65,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
     /// Milliseconds until `tick` has work, if no event arrives.
     func millisecondsUntilDue(now: Tick) -> UInt64 {
         guard privacy.isQuiet, erasure.isQuiet, autoJoins.isQuiet, names.isDone else { return 0 }
-        guard updates.isIdle else { return 0 }
+        guard updates.isIdle, delayedOpens.isEmpty else { return 0 }
         let writes = min(
             inbox.millisecondsUntilDue(now: now),
             acks.hasPositions ? positionsWrite.millisecondsUntilDue(now: now) : .max)
@@ -109,7 +110,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
             let directives = users[user]?.closeSession(session, now: now) ?? []
             // The device may reconnect without a cursor, and must not get acknowledged messages again.
             if acks.hasAdvanced(user) { positionsWrite.hurry(by: now.tick + Self.closingMilliseconds) }
-            return [.respond(token, .ok)] + absorbBookkeeping(directives)
+            return [.respond(token, .ok)] + cancelOpens(of: session) + absorbBookkeeping(directives)
         case .deviceAcks(let batch):
             for ack in batch { acks.acknowledge(ack) }
             return [.respond(token, .ok)]
@@ -206,7 +207,8 @@ package struct UserPartition<Home: MachineHome>: Sendable {
                     row.pushes.map { PushKey(user: row.user, conversation: $0) }, now: now.tick,
                     reader: reader)
             }
-            return pushes.merged + inbox.committed().map { .acknowledge($0) }
+            let acknowledgements = inbox.committed().map { ChatDirective.acknowledge($0) }
+            return pushes.merged + acknowledgements + openDelayed(now: now, reader: reader)
         case .deviceAcks:
             acks.committed()
             return []
@@ -234,7 +236,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
         case .unreadCounted(let user, let hasMore): return hasMore ? push.countUnread(of: user, now: now) : []
         case .message, .receipts, .group, .fanoutProgressed, .lastSeen, .messageChanged, .messagesExpired,
             .disappearingSet, .memberFlags, .memberErased, .cleared, .webhook, .forgotten, .redated, .media,
-            .call, .index, .restore:
+            .erasedByAge, .call, .index, .restore:
             return []
         }
     }
@@ -271,7 +273,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
         case .admin(let command): if let command = command.accountCommand { names.refused(command) }
         case .media, .sendMessage, .receipts, .changeGroup, .changeMessage, .setDisappearing,
             .memberFlags,
-            .eraseMember, .clear, .webhook, .encryption, .expireMessages, .retention, .redate,
+            .eraseMember, .clear, .webhook, .encryption, .expireMessages, .retention, .eraseByAge, .redate,
             .fanoutProgress, .countUnread, .call, .index, .restore:
             break
         }
@@ -284,7 +286,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
     package mutating func tick<View: StateView>(
         now: Moment, reader: ChatReader<View>, isQuiet: (QuietHours, Timestamp) -> Bool
     ) -> [ChatDirective] {
-        var directives: [ChatDirective] = []
+        var directives = openDelayed(now: now, reader: reader)
         if board.isDue(now.tick) {
             directives += board.tick(now: now.tick, states: states(now: now, reader: reader), reader: reader)
         }

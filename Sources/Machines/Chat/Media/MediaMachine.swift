@@ -8,12 +8,12 @@ package struct MediaMachine: Sendable {
     package init(sizes: Sizes = .usual) { self.sizes = sizes }
 
     package func handle<View: StateView>(
-        _ token: UInt64, _ request: FileRequest, now: Moment, filter: ExpiryFilter? = nil,
+        _ token: UInt64, _ request: FileRequest, now: Moment, filter: ExpiryFilter,
         reader: ChatReader<View>
     ) -> [ChatDirective] {
         switch request {
         case .read(let query):
-            return [.respond(token, reader.respond(to: query, now: now.wall, filter: filter, sizes: sizes))]
+            return [.respond(token, reader.hiding(filter).respond(to: query, now: now.wall, sizes: sizes))]
         case .write(.expire):
             let expired = now.horizon.provenTime.map { reader.expiredFiles(at: $0, sizes: sizes) } ?? []
             return expired.isEmpty ? [.respond(token, .ok)] : propose(token, .expire(expired), now)
