@@ -41,7 +41,7 @@ package actor ShardActor {
     }
 
     /// A reader for another thread. Its rows are not charged to the requests that this shard serves meanwhile.
-    func detachedReader(of group: RaftGroupID, generation: UInt32) -> Reader {
+    func detachedReader(of group: RaftGroupID, generation: UInt32) -> ChatReader<RocksStateView> {
         ChatReader(ports.store.view(group: group, generation: generation))
     }
 
