@@ -5,6 +5,7 @@ import Consensus
 import Gateway
 import Imports
 import Model
+import NodeCore
 import Vocabulary
 
 extension NodeAdmin: ProvisioningSource {

@@ -1,3 +1,4 @@
+import Chat
 import ClientSession
 import Model
 import Vocabulary
