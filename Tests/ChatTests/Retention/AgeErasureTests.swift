@@ -28,7 +28,7 @@ import Vocabulary
         var popular = request(ann, to: .group(club), "popular")
         popular.expiresInMilliseconds = 60_000
         try store.apply(
-            change(ann, .create(name: "g", members: Self.people)),
+            .sweep(.begin(rows: 256, level: 10)), change(ann, .create(name: "g", members: Self.people)),
             .sendMessage(SendCommand(conversation: club, request: popular, digest: 1, at: Timestamp(2_000))))
         let vote = AnnotationContent(kind: AnnotationKind(unchecked: "vote"), value: "1")
         for user in Self.people {
@@ -67,6 +67,7 @@ import Vocabulary
         #expect(finish(.timers(command), in: store, rowsMax: 20) <= 40)
         try other.apply(.expireMessages(command))
         #expect(store.content == other.content)
+        #expect(store.pairs(in: KeyRange(prefix: [Tables.Table.marksByUser.rawValue])).isEmpty)
     }
 
     @Test func aStepIsBoundedInBytes() throws {

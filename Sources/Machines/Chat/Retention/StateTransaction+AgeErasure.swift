@@ -108,7 +108,7 @@ extension StateTransaction {
     {
         let (id, seq) = (message.conversation, message.seq)
         if message.amendments.isAnnotated {
-            let isDone = drain(Tables.annotations(id, seq), rowsEach: 5, &budget) { state, pair in
+            let isDone = drain(Tables.annotations(id, seq), rowsEach: 6, &budget) { state, pair in
                 let annotation: AnnotationRecord = state.decoded(pair)
                 state.forget(annotation, of: message)
             }
@@ -120,10 +120,11 @@ extension StateTransaction {
             }
         }
         guard mayHaveMarks else { return true }
-        return drain(Tables.messageMarks(id, seq), rowsEach: 3, &budget) { state, pair in
+        return drain(Tables.messageMarks(id, seq), rowsEach: 4, &budget) { state, pair in
             let mark: MessageMark = state.decoded(pair)
             state.forgetChanges(of: mark, in: id)
             state.remove(pair.key)
+            if let user = Tables.markUser(atEndOf: pair.key) { state.unindexMark(of: user, on: message, nil) }
         }
     }
 
