@@ -44,7 +44,7 @@ package struct ConversationPartition<Home: MachineHome>: Sendable {
 
     package var conversationCount: Int { conversations.count }
     package var groupCount: Int { groups.count }
-    package var outstandingCount: Int { fanout.outstandingCount }
+    package var outstandingCount: Int { fanout.outstandingCount + heldExpiries.count }
     var hasUnacknowledgedFanout: Bool { !fanout.isFullyAcknowledged }
 
     func expiryFilter(at now: Moment) -> ExpiryFilter {
