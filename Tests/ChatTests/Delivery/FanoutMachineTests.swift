@@ -38,6 +38,19 @@ struct FanoutMachineTests {
         #expect(machine.takeResends(now: Tick(32_001)).count == 1)
     }
 
+    @Test func anEditIsNotResentOnceItsMessageIsDeleted() throws {
+        var machine = FanoutMachine(partitionCount: 1)
+        machine.committed(try change(send(ann, to: .user(bob), "1")), roster: nil)
+        for step in [MessageChangeRequest.Change.edit("secret"), .deleteForEveryone] {
+            guard case .messageChanged(let outcome)? = try store.apply(changing(1, by: ann, step)).first
+            else { continue }
+            machine.committed(try #require(outcome.change), roster: nil)
+            _ = machine.takeItems(now: Tick(1_000))
+        }
+        let resent = machine.takeResends(now: Tick(60_000)).flatMap(\.updates)
+        #expect(resent.map(\.change) == [.deleted(.everyone)])
+    }
+
     /// Rule H4: an item always fits into one frame. Sessions fetch the content that does not fit.
     @Test(arguments: [true, false])
     func aFanoutItemAlwaysFitsIntoOneFrame(isEdited: Bool) throws {

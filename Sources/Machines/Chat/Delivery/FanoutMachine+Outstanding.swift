@@ -198,6 +198,12 @@ extension FanoutMachine {
             }
             for status in change.statuses { statuses[StatusKey(status)] = status }
             for update in change.updates {
+                // An edit is resent until it is acknowledged, but its text must not outlive the message.
+                if case .deleted(let deletion) = update.change, deletion != .me {
+                    var edit = update
+                    edit.change = .edited(content: "")
+                    textBytes -= updates.removeValue(forKey: UpdateKey(edit))?.textBytes ?? 0
+                }
                 let former = updates.updateValue(update, forKey: UpdateKey(update))
                 textBytes += update.textBytes - (former?.textBytes ?? 0)
             }
