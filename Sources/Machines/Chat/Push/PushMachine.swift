@@ -130,10 +130,15 @@ package struct PushMachine: Sendable {
 
     private mutating func continueResuming<View: StateView>(_ reader: ChatReader<View>, now: Tick) {
         guard let place = resumeScan, waiting.count < waitingMax else { return }
-        let page = reader.pushOutbox(
-            after: place.after, limit: min(rowsPerTurnMax, waitingMax - waiting.count))
+        // A whole page even if there is little room, because most of its rows may be in the window already.
+        let page = reader.pushOutbox(after: place.after, limit: rowsPerTurnMax)
         resumeScan = page.last.map { ResumeScan(after: $0) }
-        note(page.keys.filter { waiting[$0] == nil && inFlight[$0] == nil }, now: now, reader: reader)
+        for key in page.keys where waiting[key] == nil && inFlight[key] == nil {
+            startGrace(key, now: now, reader: reader)
+            if waiting.count < waitingMax { continue }
+            resumeScan = ResumeScan(after: key)
+            return
+        }
     }
 
     /// Schedules outbox rows that have new work.
