@@ -167,7 +167,7 @@ struct InboxMergerTests {
         merger.merge(item(1), now: Tick(1_000))
         _ = merger.takeBatch(now: Tick(1_000))
         _ = merger.committed()
-        for number in 0...InboxMerger.batchRowsMax {
+        for number in 0...Sizes.usual.inboxBatchRows {
             var item = item(1)
             item.conversation = ConversationID(high: 1, low: UInt64(number))
             merger.merge(item, now: Tick(1_100))
@@ -175,7 +175,7 @@ struct InboxMergerTests {
         let early = merger.takeBatch(now: Tick(1_499))
         #expect(early == nil)
         let first = merger.takeBatch(now: Tick(1_500))
-        #expect(first?.count == InboxMerger.batchRowsMax)
+        #expect(first?.count == Sizes.usual.inboxBatchRows)
         _ = merger.committed()
         #expect(merger.takeBatch(now: Tick(1_500))?.count == 1)
     }

@@ -92,7 +92,7 @@ struct TurnLengthTests {
 
     @Test func deviceAcksAreProposedInBatchesBeforeInboxVersions() {
         var acks = AckMerger()
-        let count = AckMerger.batchMax + 10
+        let count = Sizes.usual.ackBatch + 10
         for number in 0..<count {
             acks.acknowledge(
                 DeviceAck(
@@ -107,7 +107,7 @@ struct TurnLengthTests {
             }
             acks.committed()
         }
-        #expect(sizes == [[AckMerger.batchMax, 0], [10, 1]])
+        #expect(sizes == [[Sizes.usual.ackBatch, 0], [10, 1]])
         #expect(acks.isEmpty)
     }
 }

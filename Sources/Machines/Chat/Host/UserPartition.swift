@@ -12,7 +12,7 @@ package struct UserPartition<Home: MachineHome>: Sendable {
     var inbox: InboxMerger
     var delayedOpens: [DelayedOpen] = []
     var leased = LeasedSets()
-    var acks = AckMerger()
+    var acks: AckMerger
     var attendance: AttendanceMachine
     var snapshots = MemberSnapshots()
     var privacy: PrivacyMachine
@@ -39,7 +39,8 @@ package struct UserPartition<Home: MachineHome>: Sendable {
     ) {
         attendance = AttendanceMachine(partition: partition, count: partitionCount)
         self.home = home
-        inbox = InboxMerger(partition: partition)
+        inbox = InboxMerger(partition: partition, sizes: limits.sizes)
+        acks = AckMerger(sizes: limits.sizes)
         rounds = UserRounds(sizes: limits.sizes)
         erasure = ErasureMachine(sizes: limits.sizes)
         autoJoins = AutoJoinMachine(sizes: limits.sizes)

@@ -18,8 +18,8 @@ package struct InboxMerger: Sendable {
     private static let heldItemsMax = 3
     /// An item with more recipients than this is not delayed, because it justifies a log entry by itself.
     private static let heldTargetsMax = 2
-    package static let batchRowsMax = 4_096
 
+    private let batchRowsMax: Int
     private var waiting: [ConversationID: Rows] = [:]
     /// Rows that are proposed, but not committed yet.
     private var inFlight: [ConversationID: Rows] = [:]
@@ -55,7 +55,8 @@ package struct InboxMerger: Sendable {
         }
     }
 
-    package init(partition: PartitionID = PartitionID(0)) {
+    package init(partition: PartitionID = PartitionID(0), sizes: Sizes = .usual) {
+        batchRowsMax = sizes.inboxBatchRows
         shortening = UInt64(partition.raw) * 37 % 128
         beat = SharedBeat(partition)
     }
@@ -120,7 +121,7 @@ package struct InboxMerger: Sendable {
         let oldest = waiting.map { (since: $0.value.since, id: $0.key) }
             .sorted { ($0.since, $0.id) < ($1.since, $1.id) }
         var updates: [InboxUpdate] = []
-        for (_, id) in oldest where updates.count < Self.batchRowsMax {
+        for (_, id) in oldest where updates.count < batchRowsMax {
             guard let rows = waiting.removeValue(forKey: id) else { continue }
             updates += rows.rows.map { InboxUpdate(user: $0.key, row: $0.value) }
             inFlight[id] = rows
@@ -200,4 +201,9 @@ extension FanoutItem {
     func peer(of user: UserID) -> UserID? {
         pair.first { $0 != user } ?? pair.first
     }
+}
+
+extension Sizes {
+    /// A batch takes no further conversation once it has this many rows.
+    var inboxBatchRows: Int { size(4_096, tiny: 4...16) }
 }

@@ -15,8 +15,7 @@ package struct AckMerger: Sendable {
 
     /// Together with the delay of `LazyWrite`, this gets each last-seen time proposed within a minute.
     package static let seenMilliseconds: Int64 = 30_000
-    /// The most positions or users in one command, so that it fits a frame and a turn (rules H4, H12).
-    package static let batchMax = 2_048
+    private let batchMax: Int
 
     private struct Key: Hashable, Comparable, Sendable {
         var user: UserID
@@ -36,7 +35,7 @@ package struct AckMerger: Sendable {
     /// For each uncommitted batch, in log order: whether it is the batch in `inFlight`.
     private var proposed: [Bool] = []
 
-    package init() {}
+    package init(sizes: Sizes = .usual) { batchMax = sizes.ackBatch }
 
     package var isEmpty: Bool { positions.isEmpty && versions.isEmpty && seen.isEmpty && inFlight == nil }
 
@@ -94,8 +93,8 @@ package struct AckMerger: Sendable {
         var command: Command?
         if hasPositions {
             let keys = positions.keys.sorted()
-            let isWhole = keys.count <= Self.batchMax
-            let acks = keys.prefix(Self.batchMax).compactMap { key in
+            let isWhole = keys.count <= batchMax
+            let acks = keys.prefix(batchMax).compactMap { key in
                 positions[key].map {
                     DeviceAck(
                         user: key.user, device: key.device, conversation: key.conversation, position: $0)
@@ -113,7 +112,7 @@ package struct AckMerger: Sendable {
             if isWhole {
                 versions = [:]
             } else {
-                for key in keys.dropFirst(Self.batchMax) {
+                for key in keys.dropFirst(batchMax) {
                     positions[key] = inFlight?.removeValue(forKey: key)
                 }
             }
@@ -128,8 +127,8 @@ package struct AckMerger: Sendable {
             now.since($0.value.at) < Self.seenMilliseconds
         }
         var due = seen.filter { seenProposed[$0.key] == nil }
-        if due.count > Self.batchMax {
-            for user in due.keys.sorted().dropFirst(Self.batchMax) { due[user] = nil }
+        if due.count > batchMax {
+            for user in due.keys.sorted().dropFirst(batchMax) { due[user] = nil }
         }
         for (user, mark) in due {
             seen[user] = nil
@@ -156,4 +155,9 @@ package struct AckMerger: Sendable {
         for ack in batch.acks { acknowledge(ack) }
         for version in batch.versions { recordVersion(version) }
     }
+}
+
+extension Sizes {
+    /// The most positions or users in one command, so that it fits a frame and a turn (rules H4, H12).
+    var ackBatch: Int { size(2_048, tiny: 4...16) }
 }
