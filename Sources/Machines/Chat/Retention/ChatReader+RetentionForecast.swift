@@ -55,7 +55,17 @@ extension ChatReader {
         while retention.canContinue {
             if retention.step(at: now, sweeps: false, reader: self) != nil { return true }
         }
-        return false
+        return view.pairs(in: Tables.allSweeps).compactMap { Tables.conversation(atEndOf: $0.key) }
+            .contains { hasEntriesToErase(in: $0) }
+    }
+
+    /// Whether the encryption log still has entries of removed messages, which a step has left to the sweep.
+    private func hasEntriesToErase(in id: ConversationID) -> Bool {
+        guard let record = view.conversation(id), let gone = record.encryption?.gone else { return false }
+        let range = Tables.encryption(.encryptionLog, id, after: record.keysGone ?? gone)
+        guard let pair = view.pairs(in: range, limit: 1).first else { return false }
+        let entry: EncryptionEntry = view.decoded(pair)
+        return entry.head < record.gone
     }
 
     /// The last stored message that was sent before `cutoff`. `countedTime` never decreases, and usually few
