@@ -38,6 +38,19 @@ struct FanoutMachineTests {
         #expect(machine.takeResends(now: Tick(32_001)).count == 1)
     }
 
+    @Test func anEditIsNotResentOnceItsMessageIsDeleted() throws {
+        var machine = FanoutMachine(partitionCount: 1)
+        machine.committed(try change(send(ann, to: .user(bob), "1")), roster: nil)
+        for step in [MessageChangeRequest.Change.edit("secret"), .deleteForEveryone] {
+            guard case .messageChanged(let outcome)? = try store.apply(changing(1, by: ann, step)).first
+            else { continue }
+            machine.committed(try #require(outcome.change), roster: nil)
+            _ = machine.takeItems(now: Tick(1_000))
+        }
+        let resent = machine.takeResends(now: Tick(60_000)).flatMap(\.updates)
+        #expect(resent.map(\.change) == [.deleted(.everyone)])
+    }
+
     /// Rule H4: an item always fits into one frame. Sessions fetch the content that does not fit.
     @Test(arguments: [true, false])
     func aFanoutItemAlwaysFitsIntoOneFrame(isEdited: Bool) throws {
@@ -154,7 +167,7 @@ struct InboxMergerTests {
         merger.merge(item(1), now: Tick(1_000))
         _ = merger.takeBatch(now: Tick(1_000))
         _ = merger.committed()
-        for number in 0...InboxMerger.batchRowsMax {
+        for number in 0...Sizes.usual.inboxBatchRows {
             var item = item(1)
             item.conversation = ConversationID(high: 1, low: UInt64(number))
             merger.merge(item, now: Tick(1_100))
@@ -162,7 +175,7 @@ struct InboxMergerTests {
         let early = merger.takeBatch(now: Tick(1_499))
         #expect(early == nil)
         let first = merger.takeBatch(now: Tick(1_500))
-        #expect(first?.count == InboxMerger.batchRowsMax)
+        #expect(first?.count == Sizes.usual.inboxBatchRows)
         _ = merger.committed()
         #expect(merger.takeBatch(now: Tick(1_500))?.count == 1)
     }
