@@ -164,6 +164,23 @@ import Vocabulary
         }
     }
 
+    /// A user's page is paced as well, unlike a backend's.
+    @Test func aUsersPageWaitsForRoom() async throws {
+        try await run(bytes: 100) { rig in
+            let start = head("POST /v1/messages", try await rig.token("bob"), "content-length: 1000000\r\n")
+            let channel = try await stalled(rig, start + String(repeating: " ", count: 20_000))
+            defer { channel.close(promise: nil) }
+            try await until { reserved(rig) == 1_000_000 }
+            let token = try await rig.token()
+            try await RawClient.connect(rig.port) { (client) async throws in
+                #expect(try await client.upgrade("/v1/ws?device=d", token: token).status == 101)
+                try await client.send(Self.historyFrame)
+                #expect(try await client.frame(of: "history") != nil)
+            }
+            try await until { rig.metrics.connectionsRefused.values.contains(where: { $0.label == "bytes" }) }
+        }
+    }
+
     @Test func aLiveMessageWithoutRoomArrivesByCatchUp() async throws {
         try await run(missed: 1, bytes: 50_000) { rig in
             let start = head("POST /v1/messages", try await rig.token("bob"), "content-length: 1000000\r\n")

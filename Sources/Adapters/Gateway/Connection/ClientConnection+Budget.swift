@@ -15,7 +15,7 @@ final class SessionLoad {
     fileprivate var counted = 0
     fileprivate var isOverBudget = false
     /// Pages that have not been read yet. Only the first asks for room, so that one session cannot fill the queue.
-    fileprivate var pages: [PageRead] = []
+    fileprivate var pages: [(page: PageRead, turn: Pacing.Turn?)] = []
     fileprivate var nextRoom: (claim: InFlightLimiter.Claim, isGranted: Bool)?
     /// The room of pages and pushes whose frames are being written.
     fileprivate var spent: [InFlightLimiter.Claim] = []
@@ -132,15 +132,21 @@ extension ClientConnection {
 
     // MARK: - Pages
 
-    func enqueue(_ page: PageRead) { currentLoad().pages.append(page) }
+    func enqueue(_ page: PageRead, turn: Pacing.Turn?) {
+        currentLoad().pages.append((page, turn))
+        rebalance()
+    }
 
     private func startPages(of load: SessionLoad) {
-        while machine.isWritable, !isClosing, let page = load.pages.first {
+        while machine.isWritable, !isClosing, let next = load.pages.first {
+            let (page, turn) = (next.page, next.turn)
             let room = load.nextRoom ?? requestRoom(for: page)
             guard room.isGranted else { return load.nextRoom = room }
             load.nextRoom = nil
             load.pages.removeFirst()
-            services.cluster.perform(page.operation, on: channel.eventLoop) { [self] result in
+            services.cluster.perform(page.operation, on: channel.eventLoop, meter: turn?.meter) {
+                [self] result in
+                turn?.finish()
                 assumeIsolated { $0.pageArrived(page, result, claim: room.claim) }
             }
         }
@@ -174,8 +180,7 @@ extension ClientConnection {
             claim.release()
             var again = page
             again.bytes = bytes
-            enqueue(again)
-            return rebalance()
+            return pace(page.operation, page.token, page: again)
         }
         currentLoad().spent.append(claim)
         operationFinished(page.token, result: result)

@@ -13,7 +13,7 @@ import Vocabulary
 /// state can be rebuilt from the replicated state or by the client.
 actor ClientConnection {
     let channel: any Channel
-    private let schedule: LoopSchedule
+    let schedule: LoopSchedule
     let services: GatewayServices
     let outlet: SessionOutlet
     nonisolated let signer: TokenSigner?
@@ -22,7 +22,7 @@ actor ClientConnection {
     private var heartbeatDue = Tick.zero
     private var outbound: ByteBuffer?
     private var directives: [SessionDirective] = []
-    private var sends = BackendSendQueue()
+    var sends = BackendSendQueue()
     private var isRunning = false
     private var isFlushQueued = false
     /// The deadline that is queued with the loop's timer, if any.
@@ -308,79 +308,6 @@ actor ClientConnection {
         }
     }
 
-    private func perform(_ operation: Operation, _ token: OperationToken) {
-        // Joining a call can write a message and ring devices, so it counts as a send.
-        if case .conversation(_, .write(.call(let request))) = operation,
-            case .change(.join) = request.action,
-            !machine.identity.isServer,
-            let refusal = services.shared.buckets.refusalOfSend(machine.identity.user, now: GatewayClock.tick)
-        {
-            return operationFinished(token, result: .refused(refusal))
-        }
-        guard case .conversation(let conversation, .write(.send(let request))) = operation else {
-            let isPaced = operation.isPaced && !machine.identity.isServer
-            return isPaced ? dispatchPaced(operation, token) : dispatch(operation, token)
-        }
-        if !machine.identity.isServer {
-            if let refusal = machine.refusalOfOvertaking(token)
-                ?? services.shared.buckets.refusalOfSend(request.sender, now: GatewayClock.tick)
-            {
-                return operationFinished(token, result: .refused(refusal))
-            }
-            return dispatch(operation, token)
-        }
-        let number = sends.add(operation, token, to: conversation)
-        let sender = request.sender
-        guard sender != machine.identity.user else {
-            return senderChecked(number, in: conversation, refusal: nil)
-        }
-        let done: @Sendable (Refusal?) -> Void = { [self] refusal in
-            assumeIsolated { $0.senderChecked(number, in: conversation, refusal: refusal) }
-        }
-        // A backend may send for users who have never connected, but not for those who are suspended.
-        services.shared.users.ensure(sender, on: schedule.loop) {
-            [devices = services.shared.devices, loop = schedule.loop] refusal in
-            guard refusal == nil else { return done(refusal) }
-            devices.checkSuspension(of: sender, on: loop, completion: done)
-        }
-    }
-
-    private func senderChecked(_ number: UInt64, in conversation: ConversationID, refusal: Refusal?) {
-        sends.markChecked(number, in: conversation, refusal: refusal)
-        while let send = sends.takeNext(in: conversation) {
-            if let refusal = send.refusal ?? machine.refusalOfOvertaking(send.token) {
-                operationFinished(send.token, result: .refused(refusal))
-            } else {
-                dispatch(send.operation, send.token)
-            }
-        }
-    }
-
-    private func dispatch(_ operation: Operation, _ token: OperationToken) {
-        if let page = machine.pageRead(operation, token) { return enqueue(page) }
-        services.cluster.perform(operation, on: schedule.loop) { [self] result in
-            assumeIsolated { $0.operationFinished(token, result: result) }
-        }
-    }
-
-    /// Charges a read to the user, and delays it while the user is over budget (rule B4).
-    private func dispatchPaced(_ operation: Operation, _ token: OperationToken) {
-        let (pacing, loop) = (services.shared.pacing, schedule.loop)
-        let payer = Pacing.Payer.operations(machine.identity.user)
-        pacing.start(price: services.limits.sizes.operationRows, for: payer, on: loop) { [self] refusal in
-            assumeIsolated { connection in
-                if let refusal { return connection.operationFinished(token, result: .refused(refusal)) }
-                // A late registration of an ended session would replace the device's next one.
-                guard !connection.isClosing else { return pacing.finish(rows: 0, for: payer, on: loop) }
-                let meter = RowMeter()
-                connection.services.cluster.perform(operation, on: loop, meter: meter) { result in
-                    pacing.finish(rows: meter.rows, for: payer, on: loop)
-                    connection.assumeIsolated { $0.operationFinished(token, result: result) }
-                }
-            }
-        }
-    }
-
     // MARK: - Bytes
 
     private func writeFrame(_ opcode: ServerOpcode, _ payload: [UInt8]) {
@@ -444,17 +371,6 @@ actor ClientConnection {
         guard isAttached, due <= horizon, due < tickDue ?? Tick(.max) else { return }
         tickDue = due
         schedule.needsTick(self, at: due)
-    }
-}
-
-extension Operation {
-    /// Whether a session's operation can read many rows. Sends, receipts and calls never wait, so they keep their order.
-    fileprivate var isPaced: Bool {
-        switch self {
-        case .conversation(_, .read(.call)): false
-        case .conversation(_, .read), .user(_, .read): true
-        default: false
-        }
     }
 }
 

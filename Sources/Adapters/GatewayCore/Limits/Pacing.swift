@@ -32,7 +32,7 @@ package final class Pacing: Sendable {
     }
 
     /// Calls `begin` at once if the payer is within budget or is refused, and otherwise later on `loop`. Unless it gets
-    /// a refusal, the caller must then call `finish`.
+    /// a refusal, the caller must then finish a `Turn`.
     package func start(
         price: Int, for payer: Payer, on loop: any EventLoop, _ begin: @escaping @Sendable (Refusal?) -> Void
     ) {
@@ -48,7 +48,7 @@ package final class Pacing: Sendable {
         }
     }
 
-    package func finish(rows: Int, for payer: Payer, on loop: any EventLoop) {
+    fileprivate func finish(rows: Int, for payer: Payer, on loop: any EventLoop) {
         execute(pacer.withLock { $0.finish(rows: rows, for: payer, now: GatewayClock.tick) }, payer, on: loop)
     }
 
@@ -61,9 +61,9 @@ package final class Pacing: Sendable {
             start(price: price, for: payer, on: loop) { continuation.resume(returning: $0) }
         }
         if let refusal { throw refusal }
-        let meter = RowMeter()
-        defer { finish(rows: meter.rows, for: payer, on: loop) }
-        return try await work(meter)
+        let turn = Turn(self, payer: payer, loop: loop)
+        defer { turn.finish() }
+        return try await work(turn.meter)
     }
 
     private func release(_ payer: Payer, on loop: any EventLoop) {
@@ -74,5 +74,30 @@ package final class Pacing: Sendable {
         for work in release.ready { work() }
         guard let due = release.wakeAt else { return }
         loop.scheduleTask(deadline: .uptimeNanoseconds(due.raw * 1_000_000)) { self.release(payer, on: loop) }
+    }
+}
+
+extension Pacing {
+    /// Work that `start` has admitted. It is settled on `deinit` at the latest, because its session may end first.
+    package final class Turn: Sendable {
+        package let meter = RowMeter()
+        private let pacing: Pacing
+        private let payer: Payer
+        private let loop: any EventLoop
+        private let isFinished = Atomic<Bool>(false)
+
+        package init(_ pacing: Pacing, payer: Payer, loop: any EventLoop) {
+            self.pacing = pacing
+            self.payer = payer
+            self.loop = loop
+        }
+
+        deinit { finish() }
+
+        /// Charges what the meter shows.
+        package func finish() {
+            guard !isFinished.exchange(true, ordering: .relaxed) else { return }
+            pacing.finish(rows: meter.rows, for: payer, on: loop)
+        }
     }
 }
