@@ -82,6 +82,30 @@ import Vocabulary
         }
     }
 
+    @Test func aSignedOutTokenDoesNotTakeItsUsersRequests() async throws {
+        var limits = Limits()
+        limits.userRequestsMax = 1
+        try await GatewayRig.run(limits: limits) { rig in
+            rig.cluster.state.withLockedValue {
+                $0.stub = { operation in
+                    guard case .user(_, .read(.account(.deviceToken(let device, _)))) = operation,
+                        device.text == "stolen"
+                    else { return nil }
+                    return .refused(Refusal(.unauthenticated, "revoked"))
+                }
+            }
+            let (stolen, own) = try await (rig.token(device: "stolen"), rig.token(device: "phone"))
+            #expect(try await status(rig, Self.history, stolen) == 401)
+            let head =
+                "POST /v1/messages HTTP/1.1\r\nhost: x\r\nauthorization: Bearer \(stolen)\r\ncontent-length: 9\r\nexpect: 100-continue\r\n\r\n"
+            try await RawClient.connect(rig.port) { (client) async throws in
+                try await client.write(Array(head.utf8))
+                _ = try await client.text(until: "\r\n\r\n")
+                #expect(try await status(rig, Self.history, own) == 200)
+            }
+        }
+    }
+
     @Test func aSignedOutTokenDoesNotSpendItsUsersBudget() async throws {
         var limits = Limits()
         (limits.frameBurst, limits.frameRatePerSecond) = (101, 0)

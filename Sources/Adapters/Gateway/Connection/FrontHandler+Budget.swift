@@ -35,6 +35,27 @@ extension FrontHandler {
         resumeReading(isFirst: false, context: context)
     }
 
+    /// Routes check a token only once the body is complete. Until then, one that was signed out would keep a part of
+    /// its user's share.
+    func checkTokenOfUnfinishedRequest(context: ChannelHandlerContext) {
+        guard case .receiving = state, case .caller(let caller, let claim)? = intake?.purpose,
+            caller.device != nil, !caller.isServer, intake?.isTokenChecked == false
+        else { return }
+        intake?.isTokenChecked = true
+        let bound = NIOLoopBound((self, context), eventLoop: schedule.loop)
+        let id = claim.id
+        services.shared.devices.check(caller, on: schedule.loop) { refusal in
+            guard let refusal, refusal.code == .unauthenticated else { return }
+            bound.value.0.dropBody(of: id, refusal: refusal, context: bound.value.1)
+        }
+    }
+
+    private func dropBody(of id: UInt64, refusal: Refusal, context: ChannelHandlerContext) {
+        guard case .caller(_, let claim)? = intake?.purpose, claim.id == id else { return }
+        intake?.refuse(refusal)
+        resumeReading(isFirst: false, context: context)
+    }
+
     /// Writes a body or a part of one. `claim` covers the bytes until the kernel has taken them.
     func writeBody(_ body: ByteBuffer, claim: InFlightLimiter.Claim?, context: ChannelHandlerContext)
         -> EventLoopFuture<Void>

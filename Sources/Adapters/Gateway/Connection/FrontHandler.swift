@@ -159,6 +159,11 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
         if case .verifyingToken = state { earlyParts.append(part) } else { handle(part, context: context) }
     }
 
+    func channelReadComplete(context: ChannelHandlerContext) {
+        checkTokenOfUnfinishedRequest(context: context)
+        context.fireChannelReadComplete()
+    }
+
     private func handle(_ part: HTTPServerRequestPart, context: ChannelHandlerContext) {
         switch part {
         case .head(let head): receivedHead(head, context: context)
@@ -253,6 +258,7 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
         let parts = earlyParts
         earlyParts = []
         for part in parts { handle(part, context: context) }
+        checkTokenOfUnfinishedRequest(context: context)
         if isReadHeld {
             isReadHeld = false
             context.read()
@@ -263,7 +269,8 @@ final class FrontHandler: ChannelDuplexHandler, RemovableChannelHandler {
         isAuthenticated = true
         do throws(Refusal) {
             let claim = try services.inFlight.begin(
-                caller.user, isServer: caller.isServer, remedy: .close(channel))
+                services.shared.devices.shareholder(for: caller), isServer: caller.isServer,
+                remedy: .close(channel))
             intake.purpose = .caller(caller, claim)
         } catch {
             intake.purpose = .decided(.refusal(error))

@@ -28,6 +28,8 @@ struct IncomingRequest {
     private(set) var bytes = 0
     /// The socket is not read until the budget has room for the body.
     var isAwaitingRoom = false
+    /// The leader has been asked whether the token was signed out.
+    var isTokenChecked = false
     private let began: Tick
 
     init(head: HTTPRequestHead, target: RequestTarget, began: Tick) {

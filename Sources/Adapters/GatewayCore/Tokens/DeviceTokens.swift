@@ -25,6 +25,8 @@ package final class DeviceTokens: Sendable {
     private let cluster: any ClusterAccess
     /// When each token was last known to be valid.
     private let known = Mutex(GenerationalCache<Key, Tick>(limit: 65_536))
+    /// Tokens whose last check showed that their device is signed out.
+    private let signedOut = Mutex(GenerationalCache<Key, Bool>(limit: 10_000))
     private static let freshMilliseconds: UInt64 = 500
     /// How long a cached result is used if the leader does not respond. A partition without a leader cannot
     /// revoke anything, and should not block requests to other partitions.
@@ -48,6 +50,7 @@ package final class DeviceTokens: Sendable {
             switch result {
             case .account:
                 known.withLock { $0[key] = now }
+                signedOut.withLock { $0[key] = nil }
                 if asked == nil, let link = caller.link {
                     cluster.perform(.link(.used(link)), on: loop) { _ in }
                 }
@@ -57,10 +60,18 @@ package final class DeviceTokens: Sendable {
                 claim(caller, on: loop) { once($0) }
             case .refused(let refusal):
                 if !refusal.code.isTransient { known.withLock { $0[key] = nil } }
+                if refusal.code == .unauthenticated { signedOut.withLock { $0[key] = true } }
                 once(refusal)
             default: once(.unexpectedResult)
             }
         }
+    }
+
+    /// The name under which the caller's requests and bytes are counted. Tokens that were signed out have their own,
+    /// which is no valid ID, so that they cannot use up their user's share. This grants and refuses nothing.
+    package func shareholder(for caller: Caller) -> UserID {
+        guard caller.device != nil, signedOut.withLock({ $0[Key(caller)] }) != nil else { return caller.user }
+        return UserID(unchecked: caller.user.text + " (signed out)")
     }
 
     /// Refuses a suspended user, so that the handshake fails with 403. Waits only briefly, because the leader
