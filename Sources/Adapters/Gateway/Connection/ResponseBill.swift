@@ -13,10 +13,14 @@ struct ResponseBill {
     private let requestUnits: Int
     /// Whether a successful response is charged too.
     private let coversSuccess: Bool
+    /// A file of the web chat, or a preflight. It costs only a lookup, and one browser asks for hundreds at once.
+    private let isStatic: Bool
+    private static let staticResponsesPerUnit = 16
 
     /// `nil` for a backend, which has no limits.
     init?(_ request: IncomingRequest, address: @autoclosure () -> IPAddress?) {
         requestUnits = ClientSession.cost(ofBytes: request.body?.readableBytes ?? 0) + request.bytes >> 16
+        isStatic = request.head.method == .OPTIONS || !request.head.uri.hasPrefix("/v1/")
         switch request.purpose {
         case .caller(let caller, _) where caller.isServer: return nil
         case .caller(let caller, _): (payer, coversSuccess) = (.refusals(caller.user), false)
@@ -32,11 +36,17 @@ struct ResponseBill {
             return 0
         }
         var units = requestUnits + response.body.readableBytes >> 16
+        var rows = 0
+        let unitRows = services.limits.sizes.rowsPerWorkUnit
+        if isStatic, response.status < 400 {
+            units -= 1
+            rows = max(1, unitRows / Self.staticResponsesPerUnit)
+        }
         // This client has used up another budget already.
         if response.status == 429 { units += 3 }
         // A token that was signed out must not spend its user's budget.
         let payer =
             if case .refusals = payer, response.status == 401 { Pacing.Payer.address(nil) } else { payer }
-        return services.pacing.charge(rows: units * services.limits.sizes.rowsPerWorkUnit, to: payer)
+        return services.pacing.charge(rows: rows + units * unitRows, to: payer)
     }
 }
