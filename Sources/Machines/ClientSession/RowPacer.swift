@@ -116,6 +116,12 @@ package struct RowPacer<Payer: Hashable & Sendable, Work: Sendable>: Sendable {
         }
     }
 
+    /// The milliseconds until the payer's debt is paid off.
+    package func debtMilliseconds(of payer: Payer, now: Tick) -> UInt64 {
+        guard let account = accounts[payer] else { return 0 }
+        return Self.milliseconds(toRepay: balance(of: account, now: now), rate: rate)
+    }
+
     private static func milliseconds(toRepay balance: Int, rate: Int) -> UInt64 {
         UInt64((max(0, -balance) + rate - 1) / rate)
     }

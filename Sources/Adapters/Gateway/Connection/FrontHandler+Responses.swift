@@ -26,7 +26,9 @@ extension FrontHandler {
         let isReserved = intake.bytes > InFlightLimiter.freeBytes && !intake.isAwaitingRoom
         // The body is complete, so the client is no longer to blame for the time that its bytes are kept.
         if isReserved { claim?.reserve(0) }
-        Task { [rest, sizes = services.limits.sizes] in
+        let payer = isReserved ? nil : intake.payerOfPage(sizes: services.limits.sizes)
+        Task { [rest, sizes = services.limits.sizes, pacing = services.shared.pacing] in
+            if let payer { await pacing.waitForDebt(of: payer) }
             let response: GatewayResponse
             if let claim, !isReserved {
                 response = await claim.response(to: request.head, sizes: sizes) {

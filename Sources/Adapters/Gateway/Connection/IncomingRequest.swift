@@ -56,6 +56,15 @@ struct IncomingRequest {
         return max(limits.frameBytesMax, isCommit ? EncryptionLimits.commitRequestBytesMax : 0)
     }
 
+    /// Whose debt the request waits for before it reserves bytes for its response; `nil` if it reserves none.
+    func payerOfPage(sizes: Sizes) -> Pacing.Payer? {
+        guard case .caller(let caller, _) = purpose, !caller.isServer, head.responseReservation(sizes) > 0
+        else {
+            return nil
+        }
+        return target.path.hasSuffix("/search") ? .searches(caller.user) : .operations(caller.user)
+    }
+
     /// Refuses the request early if its head announces an encoded or oversized JSON body.
     mutating func checkAnnouncedBody(limits: Limits) {
         let max: Int

@@ -22,6 +22,7 @@ package final class Pacing: Sendable {
 
     private typealias Pacer = RowPacer<Payer, @Sendable () -> Void>
 
+    private static let shortDebtMilliseconds: UInt64 = 100
     private let pacer: Mutex<Pacer>
 
     init(limits: Limits) { pacer = Mutex(Pacer(limits: limits)) }
@@ -50,6 +51,14 @@ package final class Pacing: Sendable {
 
     fileprivate func finish(rows: Int, for payer: Payer, on loop: any EventLoop) {
         execute(pacer.withLock { $0.finish(rows: rows, for: payer, now: GatewayClock.tick) }, payer, on: loop)
+    }
+
+    /// Waits out a long debt without joining the queue, so that a request holds no bytes meanwhile. A short one may be
+    /// only the deposits of running work, and one beyond the backlog leads to a refusal at once.
+    package func waitForDebt(of payer: Payer) async {
+        let debt = pacer.withLock { $0.debtMilliseconds(of: payer, now: GatewayClock.tick) }
+        guard debt > Self.shortDebtMilliseconds, debt <= Pacer.backlogMillisecondsMax else { return }
+        try? await Task.sleep(for: .milliseconds(debt))
     }
 
     /// Runs `work` once the payer can afford it, and charges what it adds to the meter.
