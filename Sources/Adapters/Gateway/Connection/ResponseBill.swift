@@ -31,22 +31,19 @@ struct ResponseBill {
 
     /// Returns the milliseconds for which to hold the response.
     func charge(for response: GatewayResponse, services: SharedServices) -> UInt64 {
+        // An event stream is refused with status 200.
+        let isLimited = response.status == 429 || response.refusalCode == .rateLimited
+        let isRefused = isLimited || (400..<500).contains(response.status)
         // Whatever creates an account, a session or a link has a limit of its own.
-        guard (400..<500).contains(response.status) || coversSuccess && response.status != 201 else {
-            return 0
-        }
-        var units = requestUnits + response.body.readableBytes >> 16
-        var rows = 0
+        guard isRefused || coversSuccess && response.status != 201 else { return 0 }
         let unitRows = services.limits.sizes.rowsPerWorkUnit
-        if isStatic, response.status < 400 {
-            units -= 1
-            rows = max(1, unitRows / Self.staticResponsesPerUnit)
-        }
+        var rows = requestUnits * unitRows + (response.body.readableBytes * unitRows) >> 16
+        if isStatic, response.status < 400 { rows -= unitRows - unitRows / Self.staticResponsesPerUnit }
         // This client has used up another budget already.
-        if response.status == 429 { units += 3 }
+        if isLimited { rows += 3 * unitRows }
         // A token that was signed out must not spend its user's budget.
         let payer =
             if case .refusals = payer, response.status == 401 { Pacing.Payer.address(nil) } else { payer }
-        return services.pacing.charge(rows: rows + units * unitRows, to: payer)
+        return services.pacing.charge(rows: rows, to: payer)
     }
 }
