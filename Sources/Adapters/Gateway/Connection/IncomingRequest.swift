@@ -28,6 +28,8 @@ struct IncomingRequest {
     private(set) var bytes = 0
     /// The socket is not read until the budget has room for the body.
     var isAwaitingRoom = false
+    /// The leader has been asked whether the token was signed out.
+    var isTokenChecked = false
     private let began: Tick
 
     init(head: HTTPRequestHead, target: RequestTarget, began: Tick) {
@@ -52,6 +54,15 @@ struct IncomingRequest {
     func bodyBytesMax(_ limits: Limits) -> Int {
         let isCommit = head.method == .POST && target.path.hasSuffix("/encryption/commits")
         return max(limits.frameBytesMax, isCommit ? EncryptionLimits.commitRequestBytesMax : 0)
+    }
+
+    /// Whose debt the request waits for before it reserves bytes for its response; `nil` if it reserves none.
+    func payerOfPage(sizes: Sizes) -> Pacing.Payer? {
+        guard case .caller(let caller, _) = purpose, !caller.isServer, head.responseReservation(sizes) > 0
+        else {
+            return nil
+        }
+        return target.path.hasSuffix("/search") ? .searches(caller.user) : .operations(caller.user)
     }
 
     /// Refuses the request early if its head announces an encoded or oversized JSON body.
