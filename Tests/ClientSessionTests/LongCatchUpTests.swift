@@ -141,6 +141,16 @@ import Vocabulary
         #expect(cursor.start?.version == InboxVersion(5) && cursor.start?.isResumed == true)
     }
 
+    @Test mutating func aRestoreTakesAnUnfinishedCursorBackToItsStart() {
+        let start = SyncCursor.Start(version: InboxVersion(5), isResumed: true, restore: RestoreNumber(0))
+        rig = SessionRig(cursor: SyncCursor(version: InboxVersion(500), marks: [], start: start))
+        rig.opened()
+        var opened = listing(1...9, hasMore: true)
+        opened.restore = RestoreNumber(1)
+        rig.respond(.opened(opened))
+        #expect(rig.machine.cursor.version == InboxVersion(49))
+    }
+
     @Test func aPollRespondsWhenItIsFullOrHasCaughtUp() {
         let message = ServerFrame.message(SessionRig.record(1, 1))
         var (full, synced, empty) = (

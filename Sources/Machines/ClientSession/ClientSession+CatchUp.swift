@@ -27,6 +27,11 @@ extension ClientSession {
         wasOpened = true
         discard(opened.kept, out: &out)
         if let restore = opened.restore {
+            if let rewound = start?.rewound(after: restore) {
+                start?.version = rewound
+                openingVersion = rewound
+                version = rewound
+            }
             start = SyncCursor.Start(
                 version: start?.version ?? version,
                 isResumed: start.map { $0.isResumed(after: restore) } ?? isResumed, restore: restore)

@@ -58,8 +58,8 @@ package struct ClientSession: Sendable {
     /// Every change up to this inbox version has been written, or waits in `gaps`, `catchUpQueue` or
     /// `heldSettings`.
     var version = InboxVersion.zero
-    /// The version of the cursor that opened the session.
-    let openingVersion: InboxVersion
+    /// The version of the cursor that opened the session, or the older one that a restore went back to.
+    var openingVersion: InboxVersion
     /// Set while the session catches up in the order of inbox versions.
     var start: SyncCursor.Start?
     /// The frames that the first catch-up has written since its last cursor.

@@ -82,6 +82,17 @@ struct OrderedCatchUpTests {
         #expect(try open().missed.allSatisfy { $0.conversation != chat(1) })
     }
 
+    @Test mutating func aCatchUpThatARestoreInterruptedListsTheRowsThatItsCursorHasPassed() throws {
+        receive("kept", in: [1, 2])
+        cluster.rest()
+        // Both chats changed again after the backup, so the cursor passed their old versions without them.
+        let passed = try open().version
+        let start = SyncCursor.Start(version: .zero, isResumed: false, restore: RestoreNumber(0))
+        cluster = TestCluster(restoring: cluster.partitions.map(\.store.content), into: 1, number: 1)
+        let opened = try open(SyncCursor(version: passed, marks: [], start: start))
+        #expect(Set(opened.missed.map(\.conversation)) == [chat(1), chat(2)])
+    }
+
     @Test func onlyAMemberLearnsTheConversationOfAMessage() throws {
         receive("a", in: [1])
         let message = try #require(cluster.store(of: ann).reader.conversation(chat(1))).messageID(Seq(1))

@@ -40,8 +40,15 @@ package struct SyncCursor: Hashable, Sendable {
         }
 
         /// `isResumed` for a cluster with this restore number. A catch-up that a restore has interrupted
-        /// resumes at its own cursor.
+        /// counts as resumed, because the device has discarded messages.
         package func isResumed(after latest: RestoreNumber) -> Bool { isResumed || restore < latest }
+
+        /// The version to go back to, if a restore has interrupted the catch-up. Rows that had not had their turn
+        /// may have an older version again, which the cursor has passed.
+        package func rewound(after latest: RestoreNumber) -> InboxVersion? {
+            guard restore < latest else { return nil }
+            return isResumed ? version : InboxVersion.zero
+        }
     }
 
     /// Except for `marks`, the device is up to date with the inbox rows up to this version.

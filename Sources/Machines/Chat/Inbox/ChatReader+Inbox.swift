@@ -39,7 +39,8 @@ extension ChatReader {
     ) -> MissedRows {
         guard let user = view.user(open.user) else { return MissedRows() }
         let stored = user.device(open.device)?.version ?? .zero
-        let after = open.cursor.flatMap { $0.hasPosition ? $0.version : nil } ?? stored
+        let resumed: InboxVersion = open.cursor.flatMap { $0.hasPosition ? $0.version : nil } ?? stored
+        let after = open.cursor?.start?.rewound(after: RestoreNumber(of: user.inboxVersion)) ?? resumed
         var (candidates, last) = changedRows(of: open.user, after: after, limit: limit)
         let version = last ?? user.inboxVersion
         var result = MissedRows(
