@@ -43,6 +43,18 @@ struct SendOrderTests {
         #expect(rig.machine.retryQueues.isEmpty)
     }
 
+    @Test(arguments: temporary)
+    mutating func aSendThatFollowsADroppedOneIsNotHeldForever(refusal: Refusal) {
+        refuseTwo(with: refusal)
+        let refused = ["error \(refusal.forLaterSend.code.word) b"]
+        #expect(rig.send("b", follows: true) == refused)
+        #expect(rig.send("b", follows: true) == [])
+        #expect(rig.pass(RetryQueue.parkingMilliseconds) == refused)
+        rig.pass(12_000)
+        #expect(started(rig.send("b", follows: true)) == ["b"])
+        #expect(rig.machine.retryQueues.isEmpty)
+    }
+
     /// The client does not use `follows`, and repeats the refused sends only when it has all responses.
     @Test(arguments: [0, 10, 45, 200] as [UInt64])
     mutating func batchesOnASlowLineKeepTheirOrder(gap: UInt64) {

@@ -19,9 +19,9 @@ struct ClientSend: Sendable {
 /// Keeps a connection's sends to one conversation in order after a temporary refusal (guarantee G5).
 ///
 /// The client may have sent more before it reads the refusal. So its sends form a queue, and start only in their
-/// original order. A send with `follows` never passes another. Any other send may also come from a client that has
-/// given up on the refused ones, and only its timing shows that: such a client pauses, and one that pipelines does
-/// not. After an overload, a client always has ten seconds to repeat a send.
+/// original order. A send with `follows` passes another only if the client repeats it without that one. Any other
+/// send may also come from a client that has given up on the refused ones, and only its timing shows that: such a
+/// client pauses, and one that pipelines does not. After an overload, a client always has ten seconds to repeat a send.
 struct RetryQueue: Sendable {
     typealias Refused = (send: ClientSend, refusal: Refusal)
 
@@ -56,6 +56,8 @@ struct RetryQueue: Sendable {
     private var cause: Refusal
     /// Whether the client has repeated one of the sends.
     private var isRepeating = false
+    /// The sends with `follows` that were refused for an earlier one, since the client last repeated the oldest.
+    private var heldFollowers: Set<ClientMessageID> = []
     /// A send that arrives before this time has not waited for `retry_after_ms`.
     private var retryAt = Tick.zero
     private var quietAt = Tick.zero
@@ -106,9 +108,10 @@ struct RetryQueue: Sendable {
         var isPipelining = false
         if entries[..<place].allSatisfy({ $0.parked != nil }) {
             // It is its turn, once the cluster has responded to all sends.
-        } else if send.follows {
+        } else if send.follows, heldFollowers.insert(id).inserted {
             return [(send, refusal(at: place, for: send, now: now))]
-        } else if cause.isOverload || now >= abandonedAt {
+        } else if send.follows || cause.isOverload || now >= abandonedAt {
+            // A client that repeats only a follower may have dropped the earlier send, or sent it another way.
             parked.mayPass = abandonedAt <= parked.due
             parked.due = min(parked.due, max(abandonedAt, now))
         } else if now >= quietAt {
@@ -168,6 +171,7 @@ struct RetryQueue: Sendable {
     }
 
     private mutating func postpone(now: Tick) {
+        heldFollowers = []
         quietAt = max(retryAt, now + Self.quietMilliseconds)
         abandonedAt = (cause.isOverload ? now : max(retryAt, now)) + Self.retryTimeoutMilliseconds
     }
