@@ -59,6 +59,10 @@ extension ClientCore {
             // Without the stored cursor, the device resumes after its last acknowledgement.
             cursor = nil
             ended("\(node) rejected the stored cursor: \(reason)", delay: 0)
+        } else if refusal.code == "bad_cursor", cursor != nil, cursor != options.cursor {
+            // A cluster that went back to an older release cannot read every cursor that it has issued.
+            cursor = nil
+            ended("\(node) rejected its own cursor: \(reason)", delay: 0)
         } else if status == 400, options.endpoints.contains(where: { $0.description == node.description }) {
             // A 400 is fatal only from a configured address; a learned one may lead to an unrelated server.
             finish(ClientError(.invalid, "\(node) rejected the connection with \(status): \(reason)"))
