@@ -48,10 +48,11 @@ struct SendOrderTests {
         refuseTwo(with: refusal)
         let refused = ["error \(refusal.forLaterSend.code.word) b"]
         #expect(rig.send("b", follows: true) == refused)
+        rig.pass(12_000)
         #expect(rig.send("b", follows: true) == [])
         #expect(rig.pass(RetryQueue.parkingMilliseconds) == refused)
-        rig.pass(12_000)
-        #expect(started(rig.send("b", follows: true)) == ["b"])
+        #expect(rig.send("b", follows: true) == [])
+        #expect(started(rig.pass(RetryQueue.parkingMilliseconds)) == ["b"])
         #expect(rig.machine.retryQueues.isEmpty)
     }
 

@@ -56,8 +56,8 @@ struct RetryQueue: Sendable {
     private var cause: Refusal
     /// Whether the client has repeated one of the sends.
     private var isRepeating = false
-    /// The sends with `follows` that were refused for an earlier one, since the client last repeated the oldest.
-    private var heldFollowers: Set<ClientMessageID> = []
+    /// When each send with `follows` last came out of turn, since the client last repeated the oldest send.
+    private var heldFollowers: [ClientMessageID: Tick] = [:]
     /// A send that arrives before this time has not waited for `retry_after_ms`.
     private var retryAt = Tick.zero
     private var quietAt = Tick.zero
@@ -108,10 +108,14 @@ struct RetryQueue: Sendable {
         var isPipelining = false
         if entries[..<place].allSatisfy({ $0.parked != nil }) {
             // It is its turn, once the cluster has responded to all sends.
-        } else if send.follows, heldFollowers.insert(id).inserted {
-            return [(send, refusal(at: place, for: send, now: now))]
-        } else if send.follows || cause.isOverload || now >= abandonedAt {
-            // A client that repeats only a follower may have dropped the earlier send, or sent it another way.
+        } else if send.follows {
+            guard let previous = heldFollowers.updateValue(now, forKey: id) else {
+                return [(send, refusal(at: place, for: send, now: now))]
+            }
+            // The client has dropped the earlier send or sent it another way. One late repeat does not show
+            // that, because the line may have stalled.
+            parked.mayPass = previous >= abandonedAt
+        } else if cause.isOverload || now >= abandonedAt {
             parked.mayPass = abandonedAt <= parked.due
             parked.due = min(parked.due, max(abandonedAt, now))
         } else if now >= quietAt {
@@ -171,7 +175,7 @@ struct RetryQueue: Sendable {
     }
 
     private mutating func postpone(now: Tick) {
-        heldFollowers = []
+        heldFollowers = [:]
         quietAt = max(retryAt, now + Self.quietMilliseconds)
         abandonedAt = (cause.isOverload ? now : max(retryAt, now)) + Self.retryTimeoutMilliseconds
     }
