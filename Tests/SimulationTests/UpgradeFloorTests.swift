@@ -2,11 +2,11 @@ import Chat
 import Codec
 import Consensus
 import PeerFrames
-import Shard
 import Synchronization
 import Testing
 import Vocabulary
 
+@testable import Shard
 @testable import SimulationKit
 
 struct UpgradeFloorTests {
@@ -52,5 +52,19 @@ struct UpgradeFloorTests {
             .join(request, respond: { response in responses.withLock { $0.append(response) } }))
         let received = responses.withLock { $0 }
         #expect(received == [.refused("this node is older than version 0.6.0; upgrade it, then join again")])
+    }
+
+    @Test func aNodeBelowTheClustersFeatureLevelCannotJoin() {
+        let simulation = Simulation(
+            plan: FaultPlan(), random: SeededGenerator(seed: 1), seed: 1, milliseconds: 0, isTraced: false)
+        simulation.formCluster()
+        simulation.node(1).shard.replicas.featureLevel = 10
+        let request = JoinRequest(node: SimulatedNode.id(of: 4), name: "node4", zone: "", featureMax: 9)
+        let responses = Mutex<[ControlResponse]>([])
+        simulation.node(1).shard.handleInput(
+            .join(request, respond: { response in responses.withLock { $0.append(response) } }))
+        let received = responses.withLock { $0 }
+        let reason = "this node is too old for the cluster's feature level 10; upgrade it, then join again"
+        #expect(received == [.refused(reason)])
     }
 }

@@ -73,6 +73,13 @@ extension ShardHost {
                     "this node is older than version \(FeatureLevel.floorVersion); upgrade it, then join again"
                 ))
         }
+        // It would receive replicas, and then exit at the first entry that it cannot read.
+        guard request.featureMax >= replicas.featureLevel else {
+            return respond(
+                .refused(
+                    "this node is too old for the cluster's feature level \(replicas.featureLevel); "
+                        + "upgrade it, then join again"))
+        }
         let profile = MemberProfile(
             node: request.node, name: request.name, zone: request.zone.isEmpty ? nil : request.zone,
             weight: request.weight, featureMax: request.featureMax)
