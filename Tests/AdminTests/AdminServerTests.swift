@@ -11,7 +11,8 @@ import Testing
     @Test func thePortOpensAgainWhileAConnectionRemains() async throws {
         let group = MultiThreadedEventLoopGroup.singleton
         let server = AdminServer(
-            address: HostPort(host: "127.0.0.1", port: 0), source: FakeSource(), access: AdminAccess(), group: group,
+            address: HostPort(host: "127.0.0.1", port: 0), source: FakeSource(), access: AdminAccess(),
+            group: group,
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         let (listeners, sink) = AsyncStream<any Channel>.makeStream()
         let serving = Task {
@@ -20,7 +21,8 @@ import Testing
         }
         var opened = listeners.makeAsyncIterator()
         let first = try #require(await opened.next())
-        let connection = try await ClientBootstrap(group: group).connect(to: #require(first.localAddress)).get()
+        let connection = try await ClientBootstrap(group: group).connect(to: #require(first.localAddress))
+            .get()
         try await first.close()
         let second = try #require(await opened.next())
         #expect(second.isActive)

@@ -82,5 +82,4 @@ extension ClientSession {
             retryAfterMilliseconds: 1_000)
     }
 
-    
 }

@@ -23,6 +23,8 @@ struct SimulatedSend {
     var keepsPlace = true
     /// The earliest time for the next attempt.
     var retryAt: UInt64?
+    /// When the device was to repeat it after its latest `rate_limited`.
+    var rateLimitedUntil: UInt64 = 0
 }
 
 struct SimulatedHistory {

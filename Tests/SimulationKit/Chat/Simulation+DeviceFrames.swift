@@ -163,8 +163,9 @@ extension Simulation {
             if code != "overloaded" || !isRepeatedInTime(send) {
                 chat.devices[number].sends[place].keepsPlace = false
             }
-            chat.devices[number].sends[place].retryAt =
-                now + UInt64.random(in: 50_000...600_000, using: &chat.devices[number].random)
+            let retryAt = now + UInt64.random(in: 50_000...600_000, using: &chat.devices[number].random)
+            chat.devices[number].sends[place].retryAt = retryAt
+            if code == "rate_limited" { chat.devices[number].sends[place].rateLimitedUntil = retryAt }
         case "not_member", "recipient_unknown", "not_found", "blocked", "gone":
             chat.devices[number].sends.remove(at: place)
             chat.checker.refused(send, code, user: chat.devices[number].viewer.user)

@@ -125,7 +125,8 @@ extension Simulation {
         let frame = Self.frame(
             send.id, send.recipient, send.content, replyTo: send.replyTo,
             hasExtras: chat.plan.annotates && send.number.isMultiple(of: 2),
-            lifetime: chat.plan.hasTimers && send.number % 3 == 1 ? 1_000 + send.number * 1_700 % 15_000 : nil,
+            lifetime: chat.plan.hasTimers && send.number % 3 == 1
+                ? 1_000 + send.number * 1_700 % 15_000 : nil,
             follows: follows(chat.devices[number].sends[..<place], to: send.recipient, by: number))
         self.send(.text(frame), up: id)
     }

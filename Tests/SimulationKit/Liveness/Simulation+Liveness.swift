@@ -128,8 +128,12 @@ extension Simulation {
     private func checkDelivery(_ phase: LivenessPhase) {
         for due in phase.checkpoints where due.deadline <= now {
             for device in chat.devices where !device.isGone {
+                // The time of a send that exceeds a rate limit starts again with each such refusal.
+                let overdue = device.sends.first {
+                    $0.number <= due.sends[device.number] && $0.rateLimitedUntil + phase.latency <= now
+                }
                 let late =
-                    device.sends.first { $0.number <= due.sends[device.number] }.map { "waits for \($0.id)" }
+                    overdue.map { "waits for \($0.id)" }
                     ?? chat.checker.missingMessage(of: device.viewer, through: due.heads)
                     ?? (device.syncedAt < due.at ? "has no working connection" : nil)
                 if let late {

@@ -1,6 +1,8 @@
 import ClientSession
 import GatewayCore
+import Model
 import NIOCore
+import NIOHTTP1
 import NodeConfig
 import Vocabulary
 

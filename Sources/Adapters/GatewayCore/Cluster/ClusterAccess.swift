@@ -23,8 +23,6 @@ package protocol ClusterAccess: AnyObject, Sendable {
     /// The most conservative deletion limits of all nodes, used in place of this node's own (rule Y3).
     var deletionLimits: DeletionLimits? { get }
 
-    
-
     /// Whether every partition that this node leads is ready. Until then, clients get 503 `unavailable`.
     var isReady: Bool { get }
 
@@ -93,7 +91,6 @@ extension ClusterAccess {
         accountKeys.map { AccountTokens(keys: $0, cluster: clusterID) }
     }
     package var deletionLimits: DeletionLimits? { nil }
-    
 
     package func perform(
         _ operation: Operation, on loop: any EventLoop, meter: RowMeter?,
