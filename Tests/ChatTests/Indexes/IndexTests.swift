@@ -31,7 +31,7 @@ struct IndexTests {
         respond(to: survey, in: partition, cluster.partitions[Int(partition.raw)].store.reader)
     }
 
-    private func respond<View: StateView>(
+    private func respond<View: ClientView>(
         to survey: SurveyQuery, in partition: PartitionID, _ reader: ChatReader<View>
     )
         -> SurveyFinding

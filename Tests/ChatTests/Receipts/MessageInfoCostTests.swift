@@ -37,7 +37,8 @@ import Vocabulary
 
     private func cost(of query: InfoQuery) throws -> (scans: Int, rows: Int) {
         let view = ScanCounter(store)
-        #expect(try ChatReader(view).info(query).get().status == .read)
+        let filter = ExpiryFilter(Moment(tick: .zero, wall: .zero), retentionMilliseconds: 0)
+        #expect(try ChatReader(view).hiding(filter).info(query).get().status == .read)
         return (view.scans.withLock { $0 }, view.counter.rows)
     }
 

@@ -1,14 +1,17 @@
+import Chat
 import Synchronization
 import Vocabulary
 
 /// Counts the rows that are read from a store, one by one or in scans.
-final class RowCounter: StateView {
+final class RowCounter: ClientView {
     private let store: TestStore
     private let count = Mutex(0)
 
     init(_ store: TestStore) { self.store = store }
 
     var rows: Int { count.withLock { $0 } }
+    /// Like `TestStore`, it has no expiry filter.
+    var stored: RowCounter { self }
 
     func value(of key: [UInt8]) -> [UInt8]? {
         count.withLock { $0 += 1 }
