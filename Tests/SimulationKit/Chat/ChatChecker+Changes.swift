@@ -149,6 +149,10 @@ extension ChatChecker {
                 if stored.device == viewer.device, refusedAgain.contains(send) { continue }
                 return "does not show \(seq)"
             }
+            // The same goes for an expired message whose erasure waits for the proven time.
+            if period(of: id) > 0, known.countedTime(of: stored).milliseconds + period(of: id) < wall {
+                continue
+            }
             if stored.lastChange > 0, mayHaveBeenWithheld(command: stored.lastChange, in: id) { continue }
             let isGone = stored.isGone(for: viewer.user)
             if state.isDeleted != isGone { return "shows \(isGone ? "the deleted" : "no more the") \(seq)" }

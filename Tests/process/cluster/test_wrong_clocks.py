@@ -157,7 +157,7 @@ async def test_after_downtime_no_path_shows_what_has_expired_meanwhile(servers, 
     chats = [timed["conversation_id"], group]
     await eventually("both are previewed", lambda: bob.listed("last_message_preview"), [("fleeting",)] * 2)
     for chat, sent in zip(chats, (timed, old), strict=True):
-        await bob.ok("PATCH", f"/conversations/{chat}", {"pinned": True})
+        await bob.ok("PATCH", f"/conversations/{chat}/settings", {"pinned": True})
         await bob.ok("PUT", f"/messages/{sent['message_id']}/reaction", {"emoji": "👍"})
     await servers.kill(1)
     clocks.set_error(9 * HOUR)
