@@ -214,7 +214,7 @@ import Vocabulary
         change(ann, .signOn(proof(token: 1), ProfileChange(name: "Ann"), device(phone)))
         change(ann, .setUsername(Username("kim"), words: ["kim"], epoch: 0))
         perform(.account(ann, .erase))
-        #expect(cluster.store(of: ann).content.map(\.key) == [Tables.user(ann)])
+        #expect(cluster.store(of: ann).ownedKeys == [Tables.user(ann)])
         #expect(change(ann, .signOn(proof(token: 1), ProfileChange(), device(phone))) == .userExists)
     }
 

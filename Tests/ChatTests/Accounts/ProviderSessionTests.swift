@@ -143,7 +143,7 @@ import Vocabulary
         change(.sessions(.link(proof(3, identity: "other"), session: nil, name: nil, tablet)))
         #expect(tokens == [3])
         _ = cluster.call(.account(ann, .erase))
-        #expect(cluster.store(of: ann).content.map(\.key) == [Tables.user(ann)])
+        #expect(cluster.store(of: ann).ownedKeys == [Tables.user(ann)])
     }
 
     @Test func encodingsMatchTheGoldenFile() throws {

@@ -158,7 +158,7 @@ struct MessageChangeDeliveryTests {
         #expect(bobs.updates == [])
         cluster.advance(1_500)
         #expect(bobs.updates.map(\.change) == [.deleted(.expired)])
-        #expect(cluster.proposed.count { if case .expireMessages = $0 { true } else { false } } == 1)
+        #expect(cluster.proposed.count { if case .eraseByAge = $0 { true } else { false } } == 1)
         #expect(cluster.rows(of: bob).map(\.preview) == [""])
         #expect(bobs.shown[sent.messageID]?.content == "")
     }

@@ -54,7 +54,7 @@ struct PushMarkTests {
             mark, isUrgent: false, now: tick)
         cluster.proposed = []
         _ = cluster.call(.account(ann, .settings(annBob, RowSettingsChange(pinned: true), pending: nil)))
-        #expect(cluster.proposed.first == .pushed([mark]))
+        #expect(cluster.proposed.first { if case .sweep = $0 { false } else { true } } == .pushed([mark]))
     }
 }
 

@@ -45,7 +45,7 @@ struct RepartitionTests {
         }
         new.now.wall = cluster.now.wall
         new.advance(2_000)
-        #expect(new.proposed.contains { if case .expireMessages = $0 { true } else { false } })
+        #expect(new.proposed.contains { if case .eraseByAge = $0 { true } else { false } })
     }
 
     @Test func lateRestoreStepsChangeNothing() {

@@ -132,7 +132,7 @@ struct OverloadTests {
         let cluster = TestCluster(partitions: 1)
         var position: UInt64 = 0
         func isProposed(_ id: String, from sender: UserID = ann, follows: Bool) -> Bool {
-            let before = cluster.logs.proposals.count
+            let before = cluster.logs.last
             cluster.host.admit(
                 .send(request(sender, to: .user(bob), id)), group: cluster.group(0),
                 from: Caller(node: cluster.node, request: position | (follows ? 1 << 47 : 0)),
@@ -141,7 +141,7 @@ struct OverloadTests {
                 PartitionState(now: now, reader: store.reader)
             }
             position += 1
-            return cluster.logs.proposals.count > before
+            return cluster.logs.last > before
         }
         cluster.host.isDiskLow = true
         #expect(!isProposed("a", follows: false))

@@ -4,6 +4,11 @@ import Vocabulary
 @testable import Chat
 
 extension TestStore {
+    /// All keys except those of the partition's own step size and index progress.
+    var ownedKeys: [[UInt8]] {
+        content.keys.filter { ![Tables.Table.stepRows, .indexProgress].map(\.rawValue).contains($0[0]) }
+    }
+
     /// A partition that works in steps of `rows`, in which Ann has a phone.
     static func stepping(_ rows: Int) throws -> TestStore {
         let store = TestStore()
