@@ -1,5 +1,6 @@
 import Model
 import NIOConcurrencyHelpers
+import NodeConfig
 import Testing
 import Vocabulary
 
