@@ -6,7 +6,8 @@ import Vocabulary
 func node(_ number: Int) -> NodeID { NodeID(high: 0, low: UInt64(number)) }
 func nodes(_ numbers: Int...) -> Set<NodeID> { Set(numbers.map(node)) }
 
-func profile(_ number: Int, featureMax: UInt32 = FeatureLevel.supported) -> MemberProfile {
+/// The golden samples of level 9 contain these profiles.
+func profile(_ number: Int, featureMax: UInt32 = 9) -> MemberProfile {
     MemberProfile(node: node(number), name: "node\(number)", featureMax: featureMax)
 }
 

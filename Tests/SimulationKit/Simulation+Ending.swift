@@ -153,6 +153,13 @@ extension Simulation {
                 var census = RowCensus()
                 for row in view.pairs(from: [], to: [0xFF], limit: .max, reverse: false) { census.take(row) }
                 if let complaint = census.gapReport { checker.fail("group \(group): \(complaint) (Y9)") }
+                // Clients are not shown such a pin, but it would take one of the few places.
+                for (id, known) in chat.checker.ledger.conversations.sorted(by: { $0.key < $1.key }) {
+                    for seq in ChatReader(view).conversation(id)?.pins ?? []
+                    where known.message(seq)?.fate.isDeleted == true {
+                        checker.fail("the deleted message \(seq) of \(id) is still pinned")
+                    }
+                }
             }
         }
         for conversation in checker.model.conversations {
