@@ -141,7 +141,13 @@ extension ClientConnection {
         while machine.isWritable, !isClosing, let next = load.pages.first {
             let (page, turn) = (next.page, next.turn)
             let room = load.nextRoom ?? requestRoom(for: page)
-            guard room.isGranted else { return load.nextRoom = room }
+            guard room.isGranted else {
+                // A long poll cannot drop its events to make room, so it must not hold them while it waits.
+                if case .poll = outlet, load.counted > 0 {
+                    channel.eventLoop.execute { self.assumeIsolated { $0.respondToPoll() } }
+                }
+                return load.nextRoom = room
+            }
             load.nextRoom = nil
             load.pages.removeFirst()
             services.cluster.perform(page.operation, on: channel.eventLoop, meter: turn?.meter) {
