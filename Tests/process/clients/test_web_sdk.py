@@ -12,7 +12,6 @@ import jwt
 import pytest
 from websockets.asyncio.server import serve
 
-from api_steps import eventually
 from checks import poll
 from javascript import ROOT, Program, bundle
 from prefix_proxy import PrefixProxy
@@ -201,16 +200,15 @@ async def test_changes_to_an_unacknowledged_message_survive_a_reconnect(shared_c
         await poll("both arrive", 30, lambda: program.run("got.length === 2"))
         await program.run("(globalThis.isOffline = true, socket.close())")
         await poll("the client is offline", 30, lambda: program.run("chat.state === 'connecting'"))
-        await call("PATCH", "/" + one["message_id"], {"content": "edited"})
-        await call("PUT", f"/{one['message_id']}/reaction", {"emoji": "👍"})
-        await call("DELETE", f"/{two['message_id']}?for=everyone")
-
         # A deletion that is still being fanned out could reach the new connection live, before its catch-up.
-        async def previews():
-            listed = await shared_cluster.rest(1, "GET", "/v1/conversations", user=bob)
-            return [(row["last_seq"], row["last_message_preview"]) for row in listed.json["conversations"]]
-
-        await eventually("the deletion has reached Bob's list", previews, [(2, "")])
+        async with Program() as laptop:
+            await laptop.connect(url=url(shared_cluster), token=shared_cluster.token(bob), device="laptop")
+            await laptop.run("(globalThis.got = [], chat.on('update', (u) => got.push(u.change)), 0)")
+            await poll("the laptop has caught up", 30, lambda: laptop.run("chat.state === 'online'"))
+            await call("PATCH", "/" + one["message_id"], {"content": "edited"})
+            await call("PUT", f"/{one['message_id']}/reaction", {"emoji": "👍"})
+            await call("DELETE", f"/{two['message_id']}?for=everyone")
+            await poll("the changes have reached Bob's partition", 30, lambda: laptop.run("got.length >= 3"))
         await program.run("globalThis.isOffline = false")
         await poll("the changes arrive", 30, lambda: program.run("got.length >= 5"))
         assert await program.run("got") == ["1", "2", "edited", "👍", "deleted"]
